@@ -18,6 +18,7 @@ import { tuning } from './engine/compiled/tuning.ts'
 import { Judge } from './engine/judge.ts'
 import { parting } from './engine/lookup.ts'
 import { Machine } from './engine/machine.ts'
+import { representing } from './engine/representatives.ts'
 import { Space } from './engine/space.ts'
 import { cell, cells, defineModel, ids } from './index.ts'
 import type { Model } from './language/model.ts'
@@ -32,6 +33,7 @@ import { wideModel } from './testing/wide-model.ts'
 // What the engine does to large models only, it does to these at once.
 parting.leaves = 1
 parting.missesPerReview = 3
+Object.assign(representing, { from: 2, foundByParts: 0, partsPerRead: Infinity })
 
 const usual = { ...tuning }
 afterEach(() => {

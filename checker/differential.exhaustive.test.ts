@@ -15,6 +15,7 @@ import { check } from './check.ts'
 import { defineModel } from './define-model.ts'
 import { dividing } from './engine/groups.ts'
 import { parting } from './engine/lookup.ts'
+import { representing } from './engine/representatives.ts'
 import type { Model } from './language/model.ts'
 import { type Program, program } from './language/program.ts'
 import { type PropertyRecord, propertyBuilder } from './language/properties.ts'
@@ -42,6 +43,7 @@ const wholeSpace: CheckOptions = { maxViolations: Number.POSITIVE_INFINITY, maxS
 dividing.missesPerReview = 1
 parting.leaves = 1
 parting.missesPerReview = 3
+Object.assign(representing, { from: 2, foundByParts: 0, partsPerRead: Infinity })
 
 describe('on random models', () => {
   it('bfs finds as many states, levels, successors, ends and enabled actions as the reference explorer', () => {

@@ -21,12 +21,15 @@ export interface DraftChanges {
   readonly all: readonly DraftChange[]
   /** Equal only for equal changes that were made in the same order. */
   readonly key: string
+  /** Whether what was read shows that the value is another one afterwards. */
+  readonly isEvident: boolean
 }
 
 /** Is told of every look at what the state held when `then` began. */
 export interface DraftReads {
   /** A look at a member: a primitive, or only the kind of value (with its length, for arrays). */
   peek(place: Place): void
+  wasPeeked(place: Place): boolean
   keys(place: Place): void
   whole(place: Place): void
   /** A look at a member that a value, as it is now, has not. */
@@ -85,8 +88,13 @@ export class Drafts {
     const root = this.partOf(draft)
     const all: DraftChange[] = []
     let key = ''
-    for (const part of this.touched) if (rootOf(part) === root) key += this.#addChanges(part, where, all)
-    return { all, key }
+    let isEvident = false
+    for (const part of this.touched) {
+      if (rootOf(part) !== root) continue
+      key += this.#addChanges(part, where, all)
+      isEvident ||= this.#isSeenToChange(part)
+    }
+    return { all, key, isEvident }
   }
 
   /** The data behind a part of the state as it is now; reading it whole. */
@@ -105,6 +113,15 @@ export class Drafts {
 
   #find(value: object): Part | undefined {
     return this.parts.get(value) ?? this.partOf(value)
+  }
+
+  #isSeenToChange({ place, value, copy, assigned, isArray }: Part): boolean {
+    if (isArray && copy.length !== (value as unknown[]).length) return true
+    for (const key of assigned) {
+      const before = (value as Members)[key]
+      if (typeof before !== 'object' && before !== copy[key] && this.reads.wasPeeked(place.member(key))) return true
+    }
+    return false
   }
 
   /** Adds the changes of members of a part. Returns their key. */

@@ -65,7 +65,7 @@ export class Entries {
   }
 
   /** Makes the list depend on whether a step changes the slots that matter. */
-  #compare({ writes, operations }: Recorded, compared: Set<number>, reads: number[], goesByParts: boolean): void {
+  #compare({ writes, operations, altered }: Recorded, compared: Set<number>, reads: number[], goesByParts: boolean): void {
     const { areAsked } = this.wholeSteps
     const isWhole = areAsked || !goesByParts
     for (const [slot, value] of writes) {
@@ -74,7 +74,7 @@ export class Entries {
     }
     for (const [slot, operation] of operations) {
       if (areAsked) compared.add(slot)
-      if (!compared.has(slot)) continue
+      if (!compared.has(slot) || (!isWhole && altered.includes(slot))) continue
       const isAlone = operations.every((other) => other[0] !== slot || other[1] === operation)
       const probe = isWhole ? slot : this.#changeProbe(slot, operation, isAlone)
       if (probe !== null) reads.push(probe)

@@ -48,8 +48,13 @@ export class IdleParts {
     }
   }
 
-  /** Whether a part is idle in the state that was looked at last. */
-  has(part: number): boolean {
-    return (((this.#idle[part >> 5] as number) >>> (part & 31)) & 1) === 1
+  /** The first part from this one on that is not idle in the state that was looked at last; there may be no such part. */
+  nextBusy(from: number): number {
+    const idle = this.#idle
+    for (let part = from; part >> 5 < idle.length; part = (part | 31) + 1) {
+      const busy = ~(idle[part >> 5] as number) >>> (part & 31)
+      if (busy !== 0) return part + 31 - Math.clz32(busy & -busy)
+    }
+    return 32 * idle.length
   }
 }

@@ -59,7 +59,7 @@ export class Independence {
     const alike = this.#numbers.get(hash)
     const known = alike?.find((number) => isSame(this.#outcomes[number] as ObservedStep, instance, reads, done))
     if (known !== undefined) return known
-    const number = this.#outcomes.push({ instance, reads, done, source, effect: null }) - 1
+    const number = this.#outcomes.push({ instance, reads: this.#probes.kept(reads), done, source, effect: null }) - 1
     this.#numbers.set(hash, [...(alike ?? []), number])
     return number
   }

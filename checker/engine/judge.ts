@@ -5,6 +5,7 @@ import { grouped, togetherness } from './groups.ts'
 import type { Lookup } from './lookup.ts'
 import type { Machine } from './machine.ts'
 import { type MemoizedFunction, MemoPolicy } from './memo.ts'
+import { Representatives } from './representatives.ts'
 import { Trie } from './trie.ts'
 
 /** A violated `always` or a witnessed `sometimes`. */
@@ -40,10 +41,16 @@ interface Group {
   readonly verdicts: StateVerdict[]
 }
 
+/** A leaf is twice the place of its verdict, plus 1 if that has findings: most verdicts then need no look. */
+function isClean(leaf: number): boolean {
+  return (leaf & 1) === 0
+}
+
 export class Judge {
   readonly #trie: Trie = new Trie()
   readonly #machine: Machine
   readonly #memoize: boolean
+  readonly #representatives: Representatives
   #parts: readonly Part[]
   /** Together, they have all parts. */
   #groups: readonly Group[]
@@ -51,6 +58,7 @@ export class Judge {
   constructor(machine: Machine, memoize: boolean, properties: Program['properties'] = machine.program.properties) {
     this.#machine = machine
     this.#memoize = memoize
+    this.#representatives = new Representatives(machine.memo.probes, machine.slots, () => this.#groups.map(({ known }) => known))
     this.#parts = [...properties].flatMap(([property, definition]) => {
       if (definition.kind === 'step' || isLiveness(definition)) return []
       const { kind, sentence, parts } = definition
@@ -64,7 +72,7 @@ export class Judge {
   }
 
   get bytes(): number {
-    return this.#groups.reduce((sum, { known }) => sum + known.bytes, this.#trie.bytes)
+    return this.#groups.reduce((sum, { known }) => sum + known.bytes, this.#trie.bytes + this.#representatives.bytes)
   }
 
   /** To be told of states whose verdict someone else remembered: they show that remembering pays. */
@@ -73,25 +81,31 @@ export class Judge {
   }
 
   judge(state: Int32Array): readonly StateFinding[] {
-    for (const group of this.#groups) {
-      if (this.#ask(group, state).findings.length === 0) continue
+    const like = this.#representatives.of(state)
+    const groups = this.#groups
+    for (const group of groups) {
+      const leaf = this.#find(group, like)
+      if (leaf >= 0 && isClean(leaf)) continue
+      const { findings } = this.#verdictOf(group, leaf, state)
       // Findings are told in the order of the properties.
-      return this.#groups.length === 1 ? this.#ask(group, state).findings : this.#evaluate(this.#parts, state).findings
+      if (findings.length > 0) return groups.length === 1 ? findings : this.#evaluate(this.#parts, state).findings
     }
     return nothing
   }
 
   verdict(state: Int32Array): StateVerdict {
+    const like = this.#representatives.of(state)
     const groups = this.#groups
-    if (groups.length === 1) return this.#ask(groups[0] as Group, state)
+    const ask = (group: Group): StateVerdict => this.#verdictOf(group, this.#find(group, like), state)
+    if (groups.length === 1) return ask(groups[0] as Group)
     const reads: number[] = []
-    let isClean = true
+    let isFound = false
     for (const group of groups) {
-      const verdict = this.#ask(group, state)
+      const verdict = ask(group)
       for (const probe of verdict.reads) reads.push(probe)
-      isClean &&= verdict.findings.length === 0
+      isFound ||= verdict.findings.length > 0
     }
-    return { findings: isClean ? nothing : this.#evaluate(this.#parts, state).findings, reads }
+    return { findings: isFound ? this.#evaluate(this.#parts, state).findings : nothing, reads }
   }
 
   /** No longer looks at a property: a witness is enough. */
@@ -110,16 +124,21 @@ export class Judge {
     return { parts, known, useful: new MemoPolicy(this.#memoize), together: togetherness(), verdicts: [] }
   }
 
-  #ask(group: Group, state: Int32Array): StateVerdict {
-    const { parts, known, useful, verdicts } = group
-    if (!useful.on) return this.#evaluate(parts, state)
-    const leaf = known.find(state)
+  /** The leaf for a state, or -1. */
+  #find({ known, useful }: Group, state: Int32Array): number {
     useful.lookups++
-    if (leaf >= 0) return verdicts[leaf] as StateVerdict
+    return useful.on ? known.find(state) : -1
+  }
+
+  #verdictOf(group: Group, leaf: number, state: Int32Array): StateVerdict {
+    const { parts, known, useful, verdicts } = group
+    if (leaf >= 0) return verdicts[leaf >> 1] as StateVerdict
+    if (!useful.on) return this.#evaluate(parts, state)
     useful.miss(useful.lookups)
     group.together.miss(useful.lookups)
     const verdict = this.#evaluate(parts, state)
-    known.record(verdict.reads, state, verdicts.push(verdict) - 1)
+    this.#representatives.add(verdict.reads)
+    known.record(verdict.reads, this.#representatives.of(state), 2 * (verdicts.push(verdict) - 1) + Math.sign(verdict.findings.length))
     if (!group.together.on) this.#divide(group)
     return verdict
   }
@@ -140,6 +159,7 @@ export class Judge {
       if (kind === 'sometimes' ? result !== true : result === true) continue
       findings.push({ property, kind, part, message: kind === 'sometimes' ? sentence : wrongText(result, sentence) })
     }
-    return { findings: findings.length === 0 ? nothing : findings, reads: this.#machine.memo.probes.distinct(reads) }
+    const { probes } = this.#machine.memo
+    return { findings: findings.length === 0 ? nothing : findings, reads: probes.kept(probes.distinct(reads)) }
   }
 }

@@ -47,7 +47,7 @@ export class StateLayout {
 
   /** Whether every family's values still fit their bits. */
   fits(): boolean {
-    return this.#widths.sizes().every((size, family) => size <= 2 ** (this.bits[family] ?? 0))
+    return this.#widths.sizes().every((size, family) => leastBits(size) <= (this.bits[family] ?? 0))
   }
 
   /** The layout that the values need now. */
@@ -87,7 +87,7 @@ export class StateLayout {
 }
 
 function leastBits(size: number): number {
-  return Math.ceil(Math.log2(Math.max(1, size)))
+  return size <= 1 ? 0 : 32 - Math.clz32(size - 1)
 }
 
 /** Adds bits for values to come, one at a time and families of many values first, as long as states fit into as many words. */

@@ -4,6 +4,8 @@
  * as well: many more states agree on those, but they take longer to look at. Where whole slots hardly ever come again, by parts alone.
  */
 import { isUserError } from '../../core/errors.ts'
+import { GrowingArray } from '../../core/growing-array.ts'
+import { Interner } from '../../core/interner.ts'
 import { MemoPolicy } from './memo.ts'
 import type { Probes } from './projections.ts'
 import { type Trie, wholeSlots } from './trie.ts'
@@ -41,8 +43,9 @@ export class Lookup {
   /** Whether it pays to look by whole slots before looking by parts. */
   readonly #inFront: MemoPolicy = new MemoPolicy(true, nearlyNone, parting.missesPerReview)
   readonly #byParts: MemoPolicy = new MemoPolicy(true, nearlyNone)
-  /** The slots that a leaf depends on, for those that can be found by parts. */
-  readonly #slotsOf: Map<number, readonly number[]> = new Map()
+  /** What the trie by parts leads to: a leaf, and the number of the slots that it depends on, in turn. */
+  readonly #parted: GrowingArray = new GrowingArray(Int32Array, 0)
+  readonly #slotLists: Interner<readonly number[]> = new Interner((slots) => slots.join())
 
   /** `sizeOf` tells how many values a slot has had so far. */
   constructor(trie: Trie, probes: Probes, sizeOf: (slot: number) => number) {
@@ -100,30 +103,35 @@ export class Lookup {
     if (found >= 0 || !this.goesByParts) return found
     this.#inFront.miss(this.#inFront.lookups)
     this.#byParts.lookups++
-    const leaf = this.#trie.findBy(this.#partsRoot, this.#probes, state)
-    if (leaf >= 0) {
-      this.foundByParts++
-      this.#bySlots(this.#slotsOf.get(leaf) as readonly number[], state, leaf)
-    } else this.#byParts.miss(this.#byParts.lookups)
+    const at = this.#trie.findBy(this.#partsRoot, this.#probes, state)
+    if (at < 0) {
+      this.#byParts.miss(this.#byParts.lookups)
+      return at
+    }
+    this.foundByParts++
+    const leaf = this.#parted.array[at] as number
+    if (this.#goesBySlots)
+      this.#trie.record(this.#root, this.#slotLists.value(this.#parted.array[at + 1] as number), wholeSlots, state, leaf)
     return leaf
   }
 
   #recordParts(reads: readonly number[], state: Int32Array, leaf: number, slots: readonly number[]): void {
-    this.#slotsOf.set(leaf, slots)
+    const at = this.#parted.length
+    this.#parted.push(leaf)
+    this.#parted.push(this.#slotLists.id(slots))
     const path = this.#probes.distinct(reads)
     try {
-      this.#trie.record(this.#partsRoot, path, this.#probes, state, leaf)
+      this.#trie.record(this.#partsRoot, path, this.#probes, state, at)
     } catch (error) {
       if (!isUserError(error)) throw error
       // A function that has come to read some slot whole reads in another order than before.
       this.#partsRoot = this.#trie.root()
-      this.#trie.record(this.#partsRoot, path, this.#probes, state, leaf)
+      this.#trie.record(this.#partsRoot, path, this.#probes, state, at)
     }
   }
 
   #bySlots(slots: readonly number[], state: Int32Array, leaf: number): void {
-    if (!this.#goesBySlots) return
-    this.#trie.record(this.#root, slots, wholeSlots, state, leaf)
+    if (this.#goesBySlots) this.#trie.record(this.#root, slots, wholeSlots, state, leaf)
     if (slots.every((slot) => this.#slots.includes(slot))) return
     this.#slots = [...new Set([...this.#slots, ...slots])]
     this.#arrange()

@@ -136,8 +136,7 @@ export class MemoizedFunction<T> {
     if (leaf >= 0) return this.#results[leaf] as MemoizedResult<T>
     this.#useful.miss(this.#useful.lookups)
     const result = this.#observe(state, checkPurity && this.#useful.isSampled())
-    // A copy has no room to spare.
-    const outcome = { result, reads: [...tracker.reads] }
+    const outcome = { result, reads: probes.kept(tracker.reads) }
     for (const slot of probes.slotsOf(outcome.reads)) this.slots.add(slot)
     if (!this.#useful.on) return outcome
     try {

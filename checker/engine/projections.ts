@@ -4,6 +4,7 @@
  * outcome.
  */
 import { getOrMake } from '../../core/get-or-make.ts'
+import { GrowingArray } from '../../core/growing-array.ts'
 import { canonicalKey, type Json } from '../../core/json.ts'
 import { Occurrences } from '../../core/occurrences.ts'
 import type { DraftChange } from './drafts.ts'
@@ -59,8 +60,12 @@ export interface ProbeContext {
 
 export class Probes {
   readonly #context: ProbeContext
-  readonly #probes: Probe[]
+  readonly #probes: Probe[] = []
+  /** What is needed of each probe most of the time, close together: its slot, the number of its sheet or -1, and its column. */
+  readonly #places: GrowingArray = new GrowingArray(Int32Array)
   readonly #byKey: Map<string, number> = new Map()
+  /** By hash. */
+  readonly #kept: Map<number, readonly number[]> = new Map()
   readonly #seen: Occurrences = new Occurrences()
   /** By family and part. */
   readonly #shared: Map<string, Pick<Probe, 'keyOf' | 'table'>> = new Map()
@@ -70,11 +75,15 @@ export class Probes {
 
   constructor(context: ProbeContext) {
     this.#context = context
-    this.#probes = Array.from({ length: context.slots }, (_, slot) => ({ slot, part: null, keyOf: (id) => id, table: null }))
+    for (let slot = 0; slot < context.slots; slot++) this.#add({ slot, part: null, keyOf: (id) => id, table: null })
   }
 
   get bytes(): number {
     return this.#sheets.reduce((sum, { bytes }) => sum + bytes, 0)
+  }
+
+  slotOf(probe: number): number {
+    return this.#places.array[3 * probe] as number
   }
 
   /** The slots of some probes, in the order in which they come first. */
@@ -82,9 +91,11 @@ export class Probes {
     const slots: number[] = []
     const seen = this.#seen
     seen.clear()
+    let last = -1
     for (const probe of probes) {
-      const { slot } = this.#probes[probe] as Probe
-      if (seen.add(slot) === 1) slots.push(slot)
+      const slot = this.slotOf(probe)
+      if (slot !== last && seen.add(slot) === 1) slots.push(slot)
+      last = slot
     }
     return slots
   }
@@ -94,6 +105,18 @@ export class Probes {
     const seen = this.#seen
     seen.clear()
     return probes.filter((probe) => seen.add(probe) === 1)
+  }
+
+  /** A copy to keep. Most outcomes have read the same as others, only with other values, and share one. */
+  kept(probes: readonly number[]): readonly number[] {
+    let hash = 0
+    for (const probe of probes) hash = Math.imul(hash ^ (hash >>> 15) ^ probe, 0x9e3779b1) + 1
+    // Small enough for V8 to keep it as an integer.
+    const known = this.#kept.get(hash >> 2)
+    if (known?.length === probes.length && known.every((probe, i) => probe === probes[i])) return known
+    const copy = [...probes]
+    this.#kept.set(hash >> 2, copy)
+    return copy
   }
 
   isWhole(probe: number): boolean {
@@ -116,38 +139,48 @@ export class Probes {
       keyOf: this.#keying(slot, part),
       table: this.#table(slot, part),
     }))
-    this.#probes.push({ slot, part, keyOf, table })
-    this.#byKey.set(key, this.#probes.length - 1)
-    return this.#probes.length - 1
+    const probe = this.#add({ slot, part, keyOf, table })
+    this.#byKey.set(key, probe)
+    return probe
   }
 
   /** The value id of a probe in a state: of the whole slot, or of the part. */
   value(probe: number, state: Int32Array): number {
+    const places = this.#places.array
+    const id = state[places[3 * probe] as number] as number
+    const sheet = places[3 * probe + 1] as number
+    const known = sheet < 0 ? 0 : (this.#sheets[sheet] as Sheet).get(id, places[3 * probe + 2] as number)
+    if (known > 0) return known - 1
     const asked = this.#probes[probe] as Probe
-    const { table } = asked
-    const id = state[asked.slot] as number
-    if (table === null) return asked.keyOf(id) as number
-    const known = table.sheet.get(id, table.column)
-    return known > 0 ? known - 1 : this.#find(asked, table, id)
+    return asked.table === null ? (asked.keyOf(id) as number) : this.#find(asked, asked.table, id)
+  }
+
+  #add(probe: Probe): number {
+    const { slot, table } = probe
+    this.#places.push(slot)
+    this.#places.push(table === null ? -1 : this.#sheets.lastIndexOf(table.sheet))
+    this.#places.push(table?.column ?? 0)
+    return this.#probes.push(probe) - 1
   }
 
   /** Looks at a value for the first time. Collections may be large, and few of the steps that change one matter to a query. */
-  #find({ slot, part, keyOf }: Probe, { sheet, column, idOf }: PartTable, value: number): number {
-    const alike = [value]
-    let found = 0
-    for (let id = value; found === 0; ) {
-      const before = part?.kind === 'query' ? this.#context.sameBefore(slot, id, part) : -1
-      if (before < 0) {
-        const key = keyOf(id)
-        found = getOrMake(idOf, key, () => idOf.size) + 1
-      } else {
+  #find(probe: Probe, table: PartTable, value: number): number {
+    const { slot, part } = probe
+    if (part?.kind !== 'query') return numbered(probe, table, value)
+    const { sheet, column } = table
+    const alike: number[] = []
+    let found = -1
+    for (let id = value; found < 0; ) {
+      const before = this.#context.sameBefore(slot, id, part)
+      if (before < 0) found = numbered(probe, table, id)
+      else {
+        alike.push(id)
+        found = sheet.get(before, column) - 1
         id = before
-        found = sheet.get(id, column)
-        if (found === 0) alike.push(id)
       }
     }
-    for (const id of alike) sheet.set(id, column, found)
-    return found - 1
+    for (const id of alike) sheet.set(id, column, found + 1)
+    return found
   }
 
   #table(slot: number, { kind }: ReadPart): PartTable | null {
@@ -183,4 +216,13 @@ export class Probes {
       return kind === 'peek' ? 2 : 2 * terms.names(term)
     }
   }
+}
+
+/** The id of what a part holds in a value of its slot. */
+function numbered({ keyOf }: Probe, { sheet, column, idOf }: PartTable, value: number): number {
+  const key = keyOf(value)
+  const id = idOf.get(key) ?? idOf.size
+  if (id === idOf.size) idOf.set(key, id)
+  sheet.set(value, column, id + 1)
+  return id
 }

@@ -112,15 +112,14 @@ export class Space {
     machine.successors.expansions++
     if (this.failed.length > 0) this.failed.length = 0
     if (this.beyond !== null) this.beyond.length = 0
-    this.#mask.fill(0)
+    for (let word = 0; word < this.#mask.length; word++) this.#mask[word] = 0
     let found = 0
     const { successors } = machine
     const parts = successors.parts(values)
     // Parts may be divided meanwhile, which holds from the next state on.
     const { idle, lists } = successors
     idle.lookAt(values)
-    for (let number = 0; number < parts.length; number++) {
-      if (idle.has(number)) continue
+    for (let number = idle.nextBusy(0); number < parts.length; number = idle.nextBusy(number + 1)) {
       const part = parts[number] as ListPart
       if (part.source === null) {
         const list = successors.of(part, values)

@@ -76,8 +76,7 @@ export class StateTable implements States {
   put(words: Int32Array): number {
     const { length } = words
     if (length === 2) return this.#root.put(words[0] as number, words[1] as number)
-    const fold = this.#fold
-    fold.set(words, length)
+    const fold = this.#leaves(words)
     for (let node = length - 1; node > 1; node--) {
       fold[node] = (this.#tables[node] as PairTable).put(fold[2 * node] as number, fold[2 * node + 1] as number)
     }
@@ -86,8 +85,7 @@ export class StateTable implements States {
 
   find(words: Int32Array): number {
     const { length } = words
-    const fold = this.#fold
-    fold.set(words, length)
+    const fold = this.#leaves(words)
     for (let node = length - 1; node > 0; node--) {
       const id = (this.#tables[node] as PairTable).find(fold[2 * node] as number, fold[2 * node + 1] as number)
       if (id < 0) return -1
@@ -106,6 +104,13 @@ export class StateTable implements States {
     }
     unfold(this.#tables, length, this.#fold, id)
     for (let i = 0; i < length; i++) words[i] = this.#fold[length + i] as number
+  }
+
+  /** Not `set`, whose call costs more than copying a few words. */
+  #leaves(words: Int32Array): Int32Array {
+    const fold = this.#fold
+    for (let word = 0; word < words.length; word++) fold[words.length + word] = words[word] as number
+    return fold
   }
 
   get #root(): PairTable {

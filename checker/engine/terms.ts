@@ -7,7 +7,6 @@
 import { isDraft } from 'immer'
 import { isInOrder, isPlainContainer } from '../../core/canonical-key.ts'
 import { UserError } from '../../core/errors.ts'
-import { getOrMake } from '../../core/get-or-make.ts'
 import { extended, GrowingArray } from '../../core/growing-array.ts'
 import { type Json, plain, type Reveal } from '../../core/json.ts'
 
@@ -21,6 +20,13 @@ export interface TermKey {
   readonly index: number
 }
 
+/** The data that has stood in one place of values. Different values may have the same object in the same place. */
+interface Built {
+  readonly byTerm: Map<number, Json>
+  /** By their places in the words of the term. */
+  readonly members: Built[]
+}
+
 export class TermTable {
   // At its term, a list has twice its length plus 1, and then its elements. A record has twice as many words as follow, and then names and members
   // in turn, in the order of the names.
@@ -31,8 +37,8 @@ export class TermTable {
   #count = 0
   readonly #primitives: Json[] = []
   readonly #ofPrimitives: Map<unknown, number> = new Map()
-  /** Data that was asked for lately, by term: first whole values, and then their members by their places in them. */
-  #built: Map<number, Json>[] = []
+  /** Data that was asked for lately. */
+  #built: Built = nothingBuilt()
   #builtWords = 0
   /** The members of what is being put together. */
   readonly #stack: GrowingArray = new GrowingArray(Int32Array)
@@ -60,10 +66,10 @@ export class TermTable {
    */
   value(term: number): Json {
     if (this.#builtWords > builtWordsMax) {
-      this.#built = []
+      this.#built = nothingBuilt()
       this.#builtWords = 0
     }
-    return this.#kept(term, 0)
+    return this.#data(term, this.#built, 0)
   }
 
   key(name: string): TermKey {
@@ -227,31 +233,35 @@ export class TermTable {
     this.#index = index
   }
 
-  /** Different values may have the same object in the same place. */
-  #kept(term: number, place: number): Json {
+  #data(term: number, built: Built | null, depth: number): Json {
     if (term < 0) return this.#primitives[~term] as Json
-    this.#built[place] ??= new Map()
-    return getOrMake(this.#built[place], term, () => this.#build(term, place === 0))
-  }
-
-  #build(term: number, isWhole: boolean): Json {
-    if (term < 0) return this.#primitives[~term] as Json
+    const known = built?.byTerm.get(term)
+    if (known !== undefined) return known
     const words = this.#words
     const size = (words[term] as number) >> 1
     this.#builtWords += size + 1
-    const list: Json[] | null = this.isList(term) ? [] : null
-    const record: Record<string, Json> = {}
-    const step = list === null ? 2 : 1
+    const isList = this.isList(term)
+    const data: Json[] | Record<string, Json> = isList ? [] : {}
+    const step = isList ? 1 : 2
     for (let place = step; place <= size; place += step) {
       const member = words[term + place] as number
-      const value = isWhole ? this.#kept(member, place) : this.#build(member, false)
-      if (list !== null) list.push(value)
-      else setMember(record, this.#primitives[~(words[term + place - 1] as number)] as string, value)
+      const isKept = built !== null && member > 0 && depth < keptDepth
+      if (isKept) built.members[place] ??= nothingBuilt()
+      const value = this.#data(member, isKept ? (built.members[place] as Built) : null, depth + 1)
+      if (Array.isArray(data)) data.push(value)
+      else setMember(data, this.#primitives[~(words[term + place - 1] as number)] as string, value)
     }
-    return Object.freeze(list ?? record)
+    built?.byTerm.set(term, data)
+    return Object.freeze(data)
   }
 }
 
+function nothingBuilt(): Built {
+  return { byTerm: new Map(), members: [] }
+}
+
+/** Deeper members are built anew with what they are in. */
+const keptDepth = 2
 const loadMax = 0.6
 /** Objects take many times the memory of terms. */
 const builtWordsMax = 2 ** 18

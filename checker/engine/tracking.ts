@@ -19,9 +19,11 @@ import type { TermTable } from './terms.ts'
 export interface Recorded {
   readonly writes: readonly (readonly [slot: number, value: number])[]
   readonly operations: readonly (readonly [slot: number, operation: number])[]
+  /** Slots that its operations change wherever it reads the same, as far as that is evident. */
+  readonly altered: readonly number[]
 }
 
-export const nothing: Recorded = { writes: [], operations: [] }
+export const nothing: Recorded = { writes: [], operations: [], altered: [] }
 
 /** Slots that count whole for a function. */
 export interface Coarse {
@@ -103,6 +105,7 @@ export class Tracker implements SlotAccess {
     this.#parts = new Drafts(
       {
         peek: (place) => this.#look('peek', place),
+        wasPeeked: ({ peek }) => peek >= 0 && this.#seen.has(peek),
         keys: (place) => this.#look('keys', place),
         whole: (place) => this.#look('whole', place),
         missing: (place, name, value) => this.#miss(place, name, value),
@@ -147,6 +150,7 @@ export class Tracker implements SlotAccess {
   finish(): Recorded {
     const writes: (readonly [number, number])[] = []
     const operations = [...this.#operations]
+    const altered: number[] = []
     for (const [slot, draft] of this.#drafts) {
       const name = this.#values.nameOf(slot)
       const before = this.#state[slot] as number
@@ -159,8 +163,10 @@ export class Tracker implements SlotAccess {
       if (changes.all.length === 0) continue
       if (this.#seen.has(slot)) writes.push([slot, this.#values.changed(slot, before, changes.all)])
       else operations.push([slot, this.#patch(slot, changes)])
+      if (changes.isEvident) altered.push(slot)
     }
-    return { writes, operations }
+    // Many are kept, and copies have no room to spare.
+    return { writes: writes.length === 0 ? nothing.writes : [...writes], operations: [...operations], altered: [...altered] }
   }
 
   /** Whether `then` has assigned or called anything, also where that left the state as it was. */

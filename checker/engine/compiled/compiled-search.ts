@@ -57,7 +57,10 @@ export class CompiledSearch {
 
   /** Whether a search is large enough, and repeats itself enough. */
   static pays({ table, machine }: Space): boolean {
-    return table.size >= tuning.from && table.size >= tuning.statesPerList * machine.successors.combinations
+    const { successors } = machine
+    // Each list is a combination, and they are quicker to count.
+    const isLarge = table.size >= tuning.from && table.size >= tuning.statesPerList * successors.lists.count
+    return isLarge && table.size >= tuning.statesPerList * successors.combinations
   }
 
   /** Takes over the states of a search; `null` where the loop cannot be used. */

@@ -128,7 +128,7 @@ export const raftMembership: Model = defineModel({
       /** Followers 2, Candidates 4: enabled iff the server does not lead, elections are left, and it is part of its configuration. It starts an election. */
       timeout: on.action({
         each: ids(c.servers),
-        when: (s, i) => s.server[i].role.is !== 'leader' && s.elections > 0 && everybody(current(s.server[i])).includes(i),
+        when: (s, i) => s.elections > 0 && s.server[i].role.is !== 'leader' && everybody(current(s.server[i])).includes(i),
         then: (s, i) => {
           s.elections -= 1
           act(s.server[i], i, (server) => {
