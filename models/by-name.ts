@@ -22,7 +22,7 @@ const loaders: ReadonlyMap<string, () => Promise<Model>> = new Map([
   ['abd-register', async () => (await import('./registers/abd.ts')).abdRegister],
   ['last-writer-wins-register', async () => (await import('./registers/last-writer-wins.ts')).lastWriterWinsRegister],
   ['grow-only-counter', async () => (await import('./registers/grow-only-counter.ts')).growOnlyCounter],
-  ['kafka', async () => (await import('./messaging/kafka.ts')).kafka],
+  ['kafka', async () => (await import('./messaging/kafka/kafka.ts')).kafka],
   ['consumer-offsets', async () => (await import('./messaging/consumer-offsets.ts')).consumerOffsets],
   ['sqs', async () => (await import('./messaging/sqs.ts')).sqs],
   ['rpc', async () => (await import('./messaging/rpc.ts')).rpc],

@@ -3,13 +3,13 @@
  * other what they have. At most one fault happens: a server fails, power fails everywhere, or one server is cut off from the two others. There are no messages:
  * a server that is slow copies later.
  */
-import { type Bug, cell, cells, defineModel, type FamilyDraft, type Id, ids, type Model, monitor } from '../../checker/index.ts'
+import { cell, cells, defineModel, type FamilyDraft, type Id, ids, type Model, monitor } from '../../checker/index.ts'
 import { sortBy } from '../../core/collections.ts'
 import { history } from '../../properties/in-models/history.ts'
 import { register } from '../../properties/specs/register.ts'
-import { instancesOf } from '../parts/bugs.ts'
 import { crash, restart } from '../parts/failures.ts'
 import { links } from '../parts/links.ts'
+import { bugs, instances } from './bugs.ts'
 import { all, canRead, canWrite, isEnough, missing, reached, readers, type StoreChange, type StoreServer, takesWrites } from './servers.ts'
 import { settings } from './settings.ts'
 import { tables } from './tables.ts'
@@ -26,27 +26,6 @@ interface Client {
 
 type Draft = { readonly server: FamilyDraft<StoreServer>; readonly client: FamilyDraft<Client> }
 const idle: Client = { isDone: false, at: null, read: null, parts: 0 }
-
-const bugs = {
-  'any-replica-elected': {
-    about: 'A replica is promoted whatever it has',
-    source: 'Redis documentation, WAIT: Sentinel and Cluster try to promote the best replica, and promise no more',
-    violates: 'durable',
-    constants: { replication: 'both', clients: 'w', fault: 'crash' },
-  },
-  'answered-before-arbitration': {
-    about: 'A server that is cut off acknowledges a write before it notices that it has to stop',
-    source: 'VoltDB, ENG-10453 (unsourced: the report itself was not found)',
-    violates: 'linearizable',
-    constants: { clients: 'w r', fault: 'cut' },
-  },
-  'voters-follow-both': {
-    about: 'A replica that has voted for a new leader still takes what the old one sends, and counts for its acknowledgements',
-    source: 'MongoDB manual, replica set protocol versions: version 0 had no terms',
-    violates: 'linearizable',
-    constants: { replication: 'both', clients: 'w r', fault: 'cut' },
-  },
-} satisfies Record<string, Bug>
 
 export const stores: Model = defineModel({
   name: 'stores',
@@ -70,11 +49,7 @@ export const stores: Model = defineModel({
     isSettled: { default: false, about: 'whether a fault happens only when all is copied and on disk' },
   },
   bugs,
-  instances: instancesOf({ distinct: 27, generated: 42, depth: 7 }, bugs, {
-    'any-replica-elected': { found: 6, distinct: 125, generated: 210, depth: 8 },
-    'answered-before-arbitration': { found: 6, distinct: 199, generated: 345, depth: 10 },
-    'voters-follow-both': { found: 9, distinct: 241, generated: 491, depth: 10 },
-  }),
+  instances,
   tables,
   state: (c) => ({
     server: cells<StoreServer>(3, (i) => ({ isUp: true, leads: i === 0 && c.failover !== 'peers', epoch: 0, held: [] })),

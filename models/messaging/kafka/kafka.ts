@@ -1,40 +1,14 @@
 /** A partition of Kafka. Followers learn one fetch later how much is committed (the high watermark). Each change of the leader begins an epoch. */
-import { cell, cells, defineModel, type Id, ids, type Model, perId, type StateDraft, type StateView, set } from '../../checker/index.ts'
-import { durable } from '../../properties/in-models/convergence.ts'
-import { instancesOf, violating } from '../parts/bugs.ts'
-import { crash, restart } from '../parts/failures.ts'
-import { rowsOf } from '../parts/tables.ts'
+import { cell, cells, defineModel, type Id, ids, type Model, perId, type StateDraft, type StateView, set } from '../../../checker/index.ts'
+import { durable } from '../../../properties/in-models/convergence.ts'
+import { crash, restart } from '../../parts/failures.ts'
+import { bugs, instances, type KafkaBug } from './bugs.ts'
+import { tables } from './tables.ts'
 
 type Records = { readonly record: number; readonly epoch: number }[]
 /** `epoch` is that of its leader, or -1 after a crash; `committed` is the high watermark: how many entries it knows to be committed. */
 const follower = (epoch: number, log: Records, known: number) => ({ isUp: true, epoch, log, committed: Math.min(known, log.length) })
 type Broker = ReturnType<typeof follower>
-
-const bugs = {
-  ...violating('durable', {
-    'truncates-to-high-watermark': {
-      about: 'A follower that starts throws away what it does not know to be committed',
-      source: 'KIP-101, scenario 1',
-      constants: { brokers: 2, minIsr: 1 },
-    },
-    'joins-at-a-late-watermark': {
-      about: 'A replica counts as in sync once it has what a new leader knows to be committed, which is less than what is',
-      source: 'KAFKA-7128',
-      constants: { minIsr: 1 },
-    },
-    'last-replica-loses-its-cache': {
-      about: 'The last in-sync replica comes back without what was not on its disk, and leads again',
-      source: 'KIP-966, Eligible Leader Replicas',
-      constants: { brokers: 2, minIsr: 1, crashes: 1 },
-    },
-  }),
-  'unknown-epoch': {
-    about: 'Asked for the end of an epoch that it does not have, a leader gives the start of its next one, or nothing',
-    source: 'KIP-279: logs that differ after two quick failovers; the code of Kafka 1.1',
-    violates: 'agreement',
-    constants: { brokers: 2, minIsr: 1, records: 3, crashes: 2 },
-  },
-}
 
 const state = (c: { readonly brokers: number; readonly crashes: number }) => ({
   broker: cells(c.brokers, follower(0, [], 0)),
@@ -69,20 +43,8 @@ export const kafka: Model = defineModel({
     uncleanElection: { default: false, about: 'whether a replica that is not in sync may lead if there is no other' },
   },
   bugs,
-  tables: {
-    writes: {
-      about: 'Whether acknowledged records survive, by what a write waits for and who may lead; acks=1 waits for no replica',
-      columns: { 'acknowledged records': { property: 'durable', words: { holds: 'kept', violated: 'lost' } } },
-      ...rowsOf({
-        'acks=all, 2 in-sync replicas': [{}, 'kept'],
-        'acks=all, 1 in-sync replica': [{ minIsr: 1 }, 'kept'],
-        'acks=1': [{ acks: 'leader' }, 'lost'],
-        'acks=1, unclean election': [{ acks: 'leader', uncleanElection: true }, 'lost'],
-        'acks=all, 1 in-sync replica, unclean election': [{ minIsr: 1, uncleanElection: true }, 'lost'],
-        'acks=all, 2 in-sync replicas, unclean election': [{ uncleanElection: true }, 'lost'],
-      }),
-    },
-  },
+  instances,
+  tables,
   state,
   actions: (on, c, bug) => ({
     produce: on.action({
@@ -168,12 +130,6 @@ export const kafka: Model = defineModel({
       return !isLed(s) || s.broker.every(({ log, epoch }) => epoch < s.epoch || isLike(log))
     }),
   }),
-  instances: instancesOf({ distinct: 14_791, generated: 48_898, depth: 17 }, bugs, {
-    'truncates-to-high-watermark': { found: 9, distinct: 694, generated: 1_398, depth: 12 },
-    'joins-at-a-late-watermark': { found: 11, distinct: 14_045, generated: 46_879, depth: 17 },
-    'unknown-epoch': { found: 11, distinct: 6_515, generated: 14_946, depth: 16 },
-    'last-replica-loses-its-cache': { found: 6, distinct: 124, generated: 235, depth: 9 },
-  }),
 })
 
 /** What all in-sync replicas have is committed, and acknowledged if these are enough. */
@@ -184,7 +140,7 @@ function commit(s: StateDraft<Slots>, minIsr: number): void {
 }
 
 /** What a follower keeps of its log when the leader changes: the entries that this one has, too. */
-function kept({ log, committed }: Broker, leading: Records, bug: (name: keyof typeof bugs) => boolean): Records {
+function kept({ log, committed }: Broker, leading: Records, bug: (name: KafkaBug) => boolean): Records {
   if (bug('truncates-to-high-watermark')) return log.slice(0, committed)
   const last = log.at(-1)?.epoch ?? -1
   const isKnown = leading.some(({ epoch }) => epoch === last)

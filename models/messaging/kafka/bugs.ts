@@ -1,0 +1,38 @@
+/** How Kafka has lost records or let logs differ, and the sizes of the searches that show it. */
+import type { Bug, Instance } from '../../../checker/index.ts'
+import { instancesOf, violating } from '../../parts/bugs.ts'
+
+export type KafkaBug = 'truncates-to-high-watermark' | 'joins-at-a-late-watermark' | 'last-replica-loses-its-cache' | 'unknown-epoch'
+
+export const bugs: Readonly<Record<KafkaBug, Bug>> = {
+  ...violating('durable', {
+    'truncates-to-high-watermark': {
+      about: 'A follower that starts throws away what it does not know to be committed',
+      source: 'KIP-101, scenario 1',
+      constants: { brokers: 2, minIsr: 1 },
+    },
+    'joins-at-a-late-watermark': {
+      about: 'A replica counts as in sync once it has what a new leader knows to be committed, which is less than what is',
+      source: 'KAFKA-7128',
+      constants: { minIsr: 1 },
+    },
+    'last-replica-loses-its-cache': {
+      about: 'The last in-sync replica comes back without what was not on its disk, and leads again',
+      source: 'KIP-966, Eligible Leader Replicas',
+      constants: { brokers: 2, minIsr: 1, crashes: 1 },
+    },
+  }),
+  'unknown-epoch': {
+    about: 'Asked for the end of an epoch that it does not have, a leader gives the start of its next one, or nothing',
+    source: 'KIP-279: logs that differ after two quick failovers; the code of Kafka 1.1',
+    violates: 'agreement',
+    constants: { brokers: 2, minIsr: 1, records: 3, crashes: 2 },
+  },
+}
+
+export const instances: readonly Instance[] = instancesOf({ distinct: 14_791, generated: 48_898, depth: 17 }, bugs, {
+  'truncates-to-high-watermark': { found: 9, distinct: 694, generated: 1_398, depth: 12 },
+  'joins-at-a-late-watermark': { found: 11, distinct: 14_045, generated: 46_879, depth: 17 },
+  'unknown-epoch': { found: 11, distinct: 6_515, generated: 14_946, depth: 16 },
+  'last-replica-loses-its-cache': { found: 6, distinct: 124, generated: 235, depth: 9 },
+})

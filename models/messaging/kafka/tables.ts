@@ -1,0 +1,18 @@
+/** What the settings of a producer and a topic promise. */
+import type { Table } from '../../../checker/index.ts'
+import { rowsOf } from '../../parts/tables.ts'
+
+export const tables: Readonly<Record<string, Table>> = {
+  writes: {
+    about: 'Whether acknowledged records survive, by what a write waits for and who may lead; acks=1 waits for no replica',
+    columns: { 'acknowledged records': { property: 'durable', words: { holds: 'kept', violated: 'lost' } } },
+    ...rowsOf({
+      'acks=all, 2 in-sync replicas': [{}, 'kept'],
+      'acks=all, 1 in-sync replica': [{ minIsr: 1 }, 'kept'],
+      'acks=1': [{ acks: 'leader' }, 'lost'],
+      'acks=1, unclean election': [{ acks: 'leader', uncleanElection: true }, 'lost'],
+      'acks=all, 1 in-sync replica, unclean election': [{ minIsr: 1, uncleanElection: true }, 'lost'],
+      'acks=all, 2 in-sync replicas, unclean election': [{ uncleanElection: true }, 'lost'],
+    }),
+  },
+}

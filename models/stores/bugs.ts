@@ -1,0 +1,32 @@
+/** How stores have got elections and acknowledgements wrong, and the sizes of the searches that show it. */
+import type { Bug, Instance } from '../../checker/index.ts'
+import { instancesOf } from '../parts/bugs.ts'
+
+type StoreBug = 'any-replica-elected' | 'answered-before-arbitration' | 'voters-follow-both'
+
+export const bugs: Readonly<Record<StoreBug, Bug>> = {
+  'any-replica-elected': {
+    about: 'A replica is promoted whatever it has',
+    source: 'Redis documentation, WAIT: Sentinel and Cluster try to promote the best replica, and promise no more',
+    violates: 'durable',
+    constants: { replication: 'both', clients: 'w', fault: 'crash' },
+  },
+  'answered-before-arbitration': {
+    about: 'A server that is cut off acknowledges a write before it notices that it has to stop',
+    source: 'VoltDB, ENG-10453 (unsourced: the report itself was not found)',
+    violates: 'linearizable',
+    constants: { clients: 'w r', fault: 'cut' },
+  },
+  'voters-follow-both': {
+    about: 'A replica that has voted for a new leader still takes what the old one sends, and counts for its acknowledgements',
+    source: 'MongoDB manual, replica set protocol versions: version 0 had no terms',
+    violates: 'linearizable',
+    constants: { replication: 'both', clients: 'w r', fault: 'cut' },
+  },
+}
+
+export const instances: readonly Instance[] = instancesOf({ distinct: 27, generated: 42, depth: 7 }, bugs, {
+  'any-replica-elected': { found: 6, distinct: 125, generated: 210, depth: 8 },
+  'answered-before-arbitration': { found: 6, distinct: 199, generated: 345, depth: 10 },
+  'voters-follow-both': { found: 9, distinct: 241, generated: 491, depth: 10 },
+})
