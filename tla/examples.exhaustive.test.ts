@@ -27,7 +27,6 @@ const examples = existsSync(list)
 /** Refused, with what is missing. */
 const refused: Readonly<Record<string, string>> = {
   'DieHard/MCDieHardest': 'TLCGet("config") is not supported',
-  'SpecifyingSystems/AdvancedExamples/MCInnerSerial': 'may promise fairness besides Init and [][Next]_vars, but nothing else',
   'SpecifyingSystems/RealTime/MCRealTimeHourClock': 'temporal formulas inside one another are not supported here',
   'bcastFolklore/bcastFolklore': 'this formula behind [] is not supported',
 }

@@ -54,6 +54,9 @@ describe('true is', () => {
     '~IsFiniteSet(Nat \\ {1}) /\\ ~IsFiniteSet([Nat -> {1, 2}]) /\\ ~IsFiniteSet(SUBSET Seq({1}))',
     '"a" \\in STRING /\\ TRUE \\in BOOLEAN',
     '4 \\in {n \\in Nat : n > 3} /\\ 3 \\notin {n \\in Nat : n > 3}',
+    '<<1>> \\in UNION {[1..n -> Nat] : n \\in 0..2} /\\ <<1, 1, 1>> \\notin UNION {[1..n -> Nat] : n \\in 0..2}',
+    '-1 \\in UNION {Nat, {-1}} /\\ -2 \\notin UNION {Nat, {-1}} /\\ UNION {} = {}',
+    '[{} -> Nat] = {<<>>} /\\ Seq({}) = {<<>>}',
     // Functions, records, tuples
     '[x \\in 1..3 |-> x * x][2] = 4',
     'DOMAIN [x \\in {a, b} |-> 0] = {a, b}',
@@ -101,6 +104,8 @@ describe('true is', () => {
     'BagCardinality(SetToBag({a, b})) = 2 /\\ CopiesIn(a, EmptyBag) = 0',
     'BagUnion({SetToBag({a}), SetToBag({a, b}), EmptyBag}) = (a :> 2 @@ b :> 1)',
     'SubBag(a :> 2) = {EmptyBag, (a :> 1), (a :> 2)} /\\ BagOfAll(LAMBDA x : 0, SetToBag({a, b})) = (0 :> 2)',
+    'IsABag(a :> 1) /\\ ~IsABag(a :> 0) /\\ BagIn(a, a :> 1) /\\ ~BagIn(b, a :> 1) /\\ BagToSet(a :> 2) = {a}',
+    '(a :> 1) \\sqsubseteq (a :> 2) /\\ ~((a :> 2) \\sqsubseteq (a :> 1))',
     // Modules whose names differ in meaning
     'D!IsStronglyConnected([node |-> {1, 2}, edge |-> {<<1, 2>>, <<2, 1>>}]) /\\ ~D!AreConnectedIn(2, 1, [node |-> {1, 2}, edge |-> {<<1, 2>>}])',
     'D!IsTreeWithRoot([node |-> 1..3, edge |-> {<<2, 1>>, <<3, 1>>}], 1) /\\ ~D!IsTreeWithRoot([node |-> 1..3, edge |-> {<<2, 1>>}], 1)',
@@ -133,6 +138,13 @@ describe('true is', () => {
     'SumSet(1..3) = 6 /\\ ProductSet(1..4) = 24 /\\ ReduceSet(+, 1..3, 1) = 7 /\\ Max(1..3) = 3 /\\ Min(1..3) = 1',
     'Choices({{1, 2}, {2, 3}}) = {{2}, {1, 2}, {1, 3}, {2, 3}} /\\ FlattenSet({{1}, {2}}) = {1, 2} /\\ SymDiff({1, 2}, {2, 3}) = {1, 3}',
     'ChooseUnique(2..5, LAMBDA x : x % 3 = 1) = 4 /\\ Quantify(1..9, LAMBDA n : n % 2 = 0) = 4 /\\ kSubset(1, {a, b}) = {{a}, {b}}',
+    'Range(<<a, b, a>>) = {a, b} /\\ IsInjective(<<a, b>>) /\\ ~IsInjective(<<a, a>>) /\\ SumFunction(<<2, 2>>) = 4',
+    'SumFunctionOnSet(<<1, 2, 4>>, {1, 3}) = 5 /\\ Reverse(<<1, 2>>) = <<2, 1>> /\\ FoldSeq(+, 0, <<1, 2>>) = 3',
+    'SeqOf({a}, 2) = {<<>>, <<a>>, <<a, a>>}',
+    'BagAdd(a :> 1, a) = (a :> 2) /\\ BagRemove(a :> 1, a) = EmptyBag /\\ BagRemove(a :> 1, b) = (a :> 1)',
+    'BagRemoveAll(a :> 2 @@ b :> 1, a) = (b :> 1)',
+    // TLC
+    'Print("what", 1) = 1 /\\ PrintT("what") /\\ TLCEval(1..2) = {1, 2}',
     // The environment
     'atoi("12") = 12 /\\ "PATH" \\in DOMAIN IOEnv',
     // Signs that mean the same
@@ -174,6 +186,11 @@ describe('what cannot be evaluated', () => {
     ['IsFiniteSet({n \\in Nat : n < 3})', '3:8: whether {n \\in Nat : ...} is finite cannot be told from its definition'],
     ['<<1, 2>>[3] = 1', '3:16: <<1, 2>> is applied to 3, which is outside its domain'],
     ['(CHOOSE x \\in {1} : x = 2) = 1', '3:9: CHOOSE finds no such element'],
+    ['\\A n \\in {2} : (CHOOSE x \\in {1} : x = n) = 1', '3:24: CHOOSE finds no such element, where n = 2'],
+    ['LET n == 2 IN CASE n = 1 -> TRUE', '3:22: no case is true, and there is no OTHER, where n = 2'],
+    ['LET RECURSIVE F(_) F(n) == F(n + 1) IN F(0)', '3:35: the recursion here is too deep'],
+    ['LET RECURSIVE F(_) F(n) == n IN F(0, 1) = 0', '3:40: F takes 1 arguments, not 2'],
+    ['\\E z : z = 1', '3:11: a quantifier without a set cannot be evaluated'],
     ['Cardinality(Nat) = 1', '3:8: Nat is infinite, so its elements cannot be listed'],
     ['Head(<<>>) = 1', '3:8: Head of the empty sequence'],
     ['2^53 + 1 = 2^53', '3:8: the result, about 9007199254740992, is no whole number between -2^53 and 2^53'],
@@ -192,7 +209,7 @@ describe('what cannot be evaluated', () => {
     ['TLCGet("level") = 1', '3:8: TLCGet("level") is not supported: states do not know of the search; --max-depth bounds it'],
     ['LET S == INSTANCE SVG IN S!Group(<<>>, <<>>) = 0', '3:33: Group is not supported; show --html draws traces'],
     ['JsonSerialize("x", 1)', '3:8: JsonSerialize is not supported; --out saves the trace of a violation as JSON'],
-    ['TRUE \\cdot TRUE', '3:8: \\cdot joins actions, and stands only in Next and what it is made of'],
+    ['FoldSet(\\cdot, TRUE, {TRUE})', '3:8: \\cdot joins actions, and cannot be primed or be an argument'],
   ])('%s is told with its place', async (assumption, message) => {
     await expect(async () => check(specification(`ASSUME ${assumption}`, ''))).rejects.toThrow(`Test.tla:${message}`)
   })
@@ -210,6 +227,11 @@ describe('what cannot be evaluated', () => {
     ['x == SUBSET {1} \\X {2}', '3:17: expected parentheses, since SUBSET binds as tightly, found \\X'],
     ['x == ENABLED TRUE = TRUE', '3:19: expected parentheses, since ENABLED binds as tightly, found ='],
     ['x == ~ <>TRUE = TRUE', '3:15: expected parentheses, since <> binds as tightly, found ='],
+    ['x == 1\nx == 2', '4:1: x is there twice'],
+    ['VARIABLE x\nLOCAL x == 2', '4:1: x is there twice'],
+    ['x == LET y == 1 y == 2 IN y', '3:17: y is there twice'],
+    ['x == [a |-> 1, a |-> 2]', '3:16: a is there twice'],
+    ['F(n) == F(n - 1)', '3:1: F uses itself; announce it with RECURSIVE'],
     ['VARIABLE IF', '3:10: expected the name of a variable, found IF'],
   ])('%s is refused', (text, message) => {
     expect(() => specification(text, '')).toThrow(`Test.tla:${message}`)

@@ -115,7 +115,10 @@ function aboutOf({ actionConstraints }: TlcConfiguration, file: string): string 
   return `The TLA+ specification ${file}${without}`
 }
 
-function refuseUnsupported({ postcondition }: TlcConfiguration, file: string): void {
+function refuseUnsupported({ postcondition, invariants, properties }: TlcConfiguration, file: string): void {
+  // Results have properties by their names, and objects have no member of this one.
+  if ([...invariants, ...properties].includes('__proto__'))
+    throw new UserError('bad-file', `${file}: a property cannot be called __proto__; give it another name`)
   if (postcondition !== null)
     throw new UserError('bad-file', `${file}: POSTCONDITION ${postcondition} is not supported; remove it from the configuration`)
 }

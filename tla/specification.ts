@@ -38,7 +38,8 @@ export class Specification {
     this.#modules = new Modules(this.#machine, read, configuration)
     const modules = this.#modules
     this.#compiler = new Compiler(this.#machine, {
-      enabled: (action, scope) => this.#enabled(action, scope),
+      enabled: (action, scope) => ({ run: this.#finds(action, scope, true), level: 1, from: 0 }),
+      taken: (action, scope) => ({ run: this.#finds(action, scope, false), level: 2, from: 0 }),
       instance: (binding, args, scope, place) => modules.instance(binding, args, scope, place),
       define: (definitions, scope) => {
         const inner = scope.with([])
@@ -123,7 +124,7 @@ export class Specification {
     }
     if (init !== null || next !== null)
       throw new UserError('bad-file', 'the configuration names two behaviours; remove SPECIFICATION, or INIT and NEXT')
-    const claims = claimsOf(this.#compiler, named(specification))
+    const claims = claimsOf(this.#compiler, named(specification)).flatMap((claim) => this.#promised(claim))
     const steps = claims.flatMap((claim) => (claim.kind === 'steps' ? [claim] : []))
     const [step] = steps
     if (step?.body.kind !== 'box' || steps.length > 1) throw failure(place, `${specification} must have one part [][Next]_vars`)
@@ -134,12 +135,22 @@ export class Specification {
         `${specification} allows any change of ${free} here; the tuple behind [Next]_ must have all variables`,
       )
     const other = claims.find(({ kind }) => !['begins', 'steps', 'fair', 'last'].includes(kind))
-    if (other !== undefined) throw failure(place, `${specification} may promise fairness besides Init and [][Next]_vars, but nothing else`)
+    if (other !== undefined)
+      throw failure(
+        (other.kind === 'from' ? other.condition : other.kind === 'leadsTo' ? other.from : other).body.place,
+        `${specification} may promise fairness besides Init and [][Next]_vars, but nothing else; say this with WF or SF, or leave it out`,
+      )
     return {
       init: claims.flatMap((claim) => (claim.kind === 'begins' ? [claim] : [])),
       next: { body: step.body.action, scope: step.scope, fresh: step.fresh },
       promises: claims.flatMap((claim) => (claim.kind === 'fair' || claim.kind === 'last' ? [claim] : [])),
     }
+  }
+
+  /** `IsFair => WF_vars(Next)` promises that or nothing, where constants decide it. */
+  #promised(claim: TemporalClaim): TemporalClaim[] {
+    if (claim.kind !== 'from' || this.#compiler.code(claim.condition.body, claim.condition.scope, 'now').level > 0) return [claim]
+    return this.#compiler.formula(claim.condition)() ? this.#promised(claim.then) : []
   }
 
   #initialStates(init: readonly Formula[]): (readonly TlaValue[])[] {
@@ -175,19 +186,20 @@ export class Specification {
   }
   #isConstrained = true
 
-  #enabled(action: Expression, scope: Formula['scope']): { readonly run: () => boolean; readonly level: 1; readonly from: number } {
+  /** Whether an action has a step to any next state, or else to the one that is known. */
+  #finds(action: Expression, scope: Formula['scope'], isAny: boolean): () => boolean {
     const machine = this.#machine
     const { choices } = this.#search
     const before = choices.count
     const wasEnabling = this.#compiler.isEnabling
-    this.#compiler.isEnabling = true
+    this.#compiler.isEnabling ||= isAny
     const go = this.#search.search(action, scope, 'now', () => true)
     this.#compiler.isEnabling = wasEnabling
     choices.count = before
-    const run = (): boolean => {
+    return () => {
       const { next, after } = machine
       const made = [...choices.made]
-      machine.next = machine.names.map(() => undefined)
+      machine.next = machine.names.map((_, variable) => (isAny ? undefined : { value: machine.nextOf(variable) }))
       machine.after = null
       try {
         return go()
@@ -197,7 +209,6 @@ export class Specification {
         choices.made.splice(0, choices.made.length, ...made)
       }
     }
-    return { run, level: 1, from: 0 }
   }
 
   #named(name: string): Formula {

@@ -3,7 +3,7 @@ import type { ExceptUpdate, Expression } from '../syntax/tree.ts'
 import { elementsOf, equal, isIn, isInfinite, listed } from '../values/operators.ts'
 import type { TlaValue } from '../values/value.ts'
 import { bind, conditionOf } from './binders.ts'
-import { enter } from './calls.ts'
+import { enter, isAboutSteps, readsVariables } from './calls.ts'
 import { singles } from './candidates.ts'
 import { failure, type Go, placed } from './code.ts'
 import type { Compiler } from './expressions.ts'
@@ -11,6 +11,7 @@ import { updateOf } from './functions.ts'
 import { newLocals } from './locals.ts'
 import { type Patch, type SetPatch, same, type TlaMachine } from './machine.ts'
 import { partAt, type VariablePart } from './parts.ts'
+import { unrolled } from './recursion.ts'
 import { type Binding, lateLocals, type Mode, type Scope } from './scope.ts'
 import { composition } from './standard.ts'
 
@@ -80,7 +81,7 @@ export class Actions {
         return () => {
           for (const { test, go } of arms) if (test.run()) return go()
           if (other !== null) return other()
-          throw failure(place, 'no case is true, and there is no OTHER')
+          throw failure(place, compiler.noCase(e, scope, mode))
         }
       }
       case 'let': {
@@ -169,9 +170,15 @@ export class Actions {
     }
     const { binding } = this.#compiler.resolve(e, scope)
     if (binding === composition) return this.#compose(left as Expression, right as Expression, scope, then)
-    if (binding.kind === 'operator' && !binding.isRecursive) {
-      const { scope: inner, fresh } = enter(this.#compiler, binding, e.args, scope, e.place)
-      return this.#fresh(fresh, this.search(binding.body, inner, mode, then))
+    if (binding.kind === 'operator') {
+      const entered = (): Go => {
+        const { scope: inner, fresh } = enter(this.#compiler, binding, e.args, scope, e.place)
+        return this.#fresh(fresh, this.search(binding.body, inner, mode, then))
+      }
+      if (!binding.isRecursive) return entered()
+      const test = this.#test(e, scope, mode, then)
+      const mayAssign = mode === 'now' ? isAboutSteps(this.#compiler, binding, e, scope) : readsVariables(binding, mode)
+      return mayAssign ? placed(e.place, unrolled(this.#compiler, binding, entered)) : test
     }
     // An argument or a definition of LET can say what a variable begins with.
     if (binding.kind === 'expression' || (binding.kind === 'late' && mode === 'next'))

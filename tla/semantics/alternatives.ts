@@ -7,7 +7,7 @@ import { candidatesOf, remainderOf, singles } from './candidates.ts'
 import { failure, none } from './code.ts'
 import type { Compiler } from './expressions.ts'
 import type { Candidates } from './machine.ts'
-import type { Binding, Code, Formula, Scope } from './scope.ts'
+import type { Binding, Code, Formula, Operator, Scope } from './scope.ts'
 
 export interface Alternative extends Formula {
   /** The operator that it is the body of. */
@@ -73,7 +73,7 @@ export function alternativesOf(
       const inner = enter(compiler, binding, e.args, scope, e.place)
       return go(binding.body, inner.scope, inner.fresh, {
         name: binding.name,
-        given: givenTo(compiler, e, scope),
+        given: givenTo(compiler, binding, e, scope),
         parameters: binding.parameters.flatMap(({ name, arity }, i) => {
           const value = arity > 0 ? null : constantOf(compiler, e.args[i] as Expression, scope)
           return value === null ? [] : [[name, listed(value)] as const]
@@ -162,9 +162,9 @@ const candidatesMax = 64
 const othersName = '(others)'
 
 /** One operator with other arguments is another action; those that depend on the state are told apart by where they stand. */
-function givenTo(compiler: Compiler, { args }: Extract<Expression, { kind: 'name' }>, scope: Scope): string {
-  const texts = args.map((arg) => {
-    const value = arg.kind === 'lambda' ? null : constantOf(compiler, arg, scope)
+function givenTo(compiler: Compiler, { parameters }: Operator, { args }: Extract<Expression, { kind: 'name' }>, scope: Scope): string {
+  const texts = args.map((arg, i) => {
+    const value = parameters[i]?.arity !== 0 ? null : constantOf(compiler, arg, scope)
     return value === null ? `${arg.place.module}:${arg.place.line}:${arg.place.column}` : textOf(value)
   })
   return texts.join(', ')
@@ -183,8 +183,8 @@ export function constantBounds(
 ): readonly { readonly inner: Scope; readonly texts: readonly string[] }[] | null {
   const sets: (readonly TlaValue[])[] = []
   const names: (string | readonly string[])[] = []
-  for (const { names: bound, set } of bounds) {
-    if (set === null) throw failure(undefined, 'a quantifier without a set cannot be evaluated; add \\in and a set')
+  for (const { names: bound, set, place } of bounds) {
+    if (set === null) throw failure(place, 'a quantifier without a set cannot be evaluated; add \\in and a set')
     const code = compiler.code(set, scope, 'now')
     if (code.level > 0 || code.from !== Number.POSITIVE_INFINITY) return null
     for (const name of bound) {

@@ -17,6 +17,7 @@ import { candidatesOf, commonSubsets, singles } from './candidates.ts'
 import { combined, failure, type Go, none, placed } from './code.ts'
 import type { Compiler } from './expressions.ts'
 import { newLocals } from './locals.ts'
+import { valuesIn } from './problems.ts'
 import type { Binding, Code, Mode, Scope } from './scope.ts'
 
 /** Names bound by a quantifier: the scope inside, and the loop around it. */
@@ -53,7 +54,7 @@ export function bindingCode(compiler: Compiler, e: Extract<Expression, { kind: K
       const go = binder.loop(run)
       const choose = (): Operand => {
         if (go()) return chosen.run()
-        throw new TlaProblem('CHOOSE finds no such element')
+        throw new TlaProblem(`CHOOSE finds no such element${valuesIn(compiler, [bound.set as Expression, body], scope, mode)}`)
       }
       return { run: placed(place, choose), ...around(binder, code) }
     }
@@ -90,6 +91,23 @@ export function bindingCode(compiler: Compiler, e: Extract<Expression, { kind: K
   }
 }
 
+/** The elements of `{a, b}` and `{a : x \in S}`, which may be infinite sets themselves; `null` for other expressions. */
+export function unlistedElements(
+  compiler: Compiler,
+  e: Expression,
+  scope: Scope,
+  mode: Mode,
+): (Pick<Code, 'level' | 'from'> & { readonly list: () => readonly Operand[] }) | null {
+  if (e.kind === 'set') {
+    const codes = e.elements.map((element) => compiler.code(element, scope, mode))
+    return { list: () => codes.map(({ run }) => run()), ...combined(codes) }
+  }
+  if (e.kind !== 'map') return null
+  const binder = bind(compiler, e.bounds, scope, mode)
+  const body = compiler.code(e.body, binder.scope, mode)
+  return { list: collecting(binder, body.run), ...around(binder, body) }
+}
+
 /** A part of an infinite set, which can only be asked for its members. */
 function ruled(compiler: Compiler, { bound, body }: Extract<Expression, { kind: 'filter' }>, scope: Scope): LazySet | null {
   const set = compiler.code(bound.set as Expression, scope, 'now').run()
@@ -121,7 +139,7 @@ export function bind(compiler: Compiler, bounds: readonly Bound[], scope: Scope,
   const all = singles(bounds)
   for (const [i, one] of all.entries()) {
     const { name, set } = one
-    if (set === null) throw failure(undefined, 'a quantifier without a set cannot be evaluated; add \\in and a set')
+    if (set === null) throw failure(bounds[0]?.place, 'a quantifier without a set cannot be evaluated; add \\in and a set')
     const code = compiler.code(set, scope, mode)
     const some = condition === null ? null : candidatesOf(compiler, one, all.toSpliced(i, 1), condition, scope)
     const run = (mode === 'now' && all.length === 1 ? commonSubsets(compiler, one, condition, scope) : null) ?? code.run

@@ -5,6 +5,7 @@ import { keyOf, type Operand, type TlaValue } from '../values/value.ts'
 import { combined, constant, failure, none, oncePerState, placed } from './code.ts'
 import type { Compiler } from './expressions.ts'
 import { newLocals } from './locals.ts'
+import { speaksOfNext, unrolled } from './recursion.ts'
 import {
   type Binding,
   type Callable,
@@ -56,9 +57,9 @@ function late(compiler: Compiler, body: Expression, scope: Scope, fresh: number[
     const known = scope.get(body.name)
     if (known !== undefined && known.kind !== 'operator') return known
   }
-  const code = compiler.code(body, scope, 'now')
+  const code = compiler.inState(body, scope)
   // What will be is not known yet.
-  if (code.level === 2) return { kind: 'expression', body, scope }
+  if (code === null) return { kind: 'expression', body, scope }
   const slot = compiler.machine.newSlot()
   fresh.push(slot)
   return { kind: 'late', slot, code, body, scope }
@@ -127,12 +128,15 @@ export function callOperator(
   scope: Scope,
   mode: Mode,
 ): Code {
-  if (operator.isRecursive) return callRecursive(compiler, operator, e, scope, mode)
+  if (operator.isRecursive)
+    return (isAboutSteps(compiler, operator, e, scope) ? callUnrolled : callRecursive)(compiler, operator, e, scope, mode)
   const from = compiler.machine.slots
   if (operator.parameters.length === 0 && e.args.length === 0) {
     const known = operator.known.get(mode)
     if (known !== undefined && !compiler.isEnabling) return known
-    const made = oncePerState(compiler.machine, compiler.code(operator.body, operator.scope, mode))
+    const code = compiler.code(operator.body, operator.scope, mode)
+    const isPrimedSearch = mode === 'next' && code.level === 2 && code.from === none && goesThroughSets(operator.body)
+    const made = isPrimedSearch ? { ...code, run: compiler.machine.whileUnchanged(code.run) } : oncePerState(compiler.machine, code)
     if (!compiler.isEnabling) operator.known.set(mode, made)
     return made
   }
@@ -167,7 +171,7 @@ function lookupOf(compiler: Compiler, operator: Operator): ((values: readonly Tl
   const first = compiler.machine.slots
   const assigns = operator.parameters.map(({ name }) => newLocals(compiler, name, names))
   const code = compiler.code(operator.body, operator.scope.with(names), 'now')
-  if (code.level > 0 || code.from < first) return null
+  if (code.level > 0 || code.from < first || speaksOfNext(compiler, operator)) return null
   const answers = new Map<TlaValue, Operand>()
   const lookup = (values: readonly TlaValue[]): Operand => {
     const [only] = values
@@ -184,6 +188,31 @@ function lookupOf(compiler: Compiler, operator: Operator): ((values: readonly Tl
   return lookup
 }
 
+/** Whether the values of its arguments are not enough for a call of a recursive operator. */
+export function isAboutSteps(
+  compiler: Compiler,
+  operator: Operator,
+  { args }: Extract<Expression, { kind: 'name' }>,
+  scope: Scope,
+): boolean {
+  const given = args.flatMap((arg, i) => ((operator.parameters[i]?.arity ?? 0) > 0 ? [operatorIn(compiler, arg, scope)] : []))
+  return [operator, ...given].some((one) => one.kind === 'operator' && speaksOfNext(compiler, one))
+}
+
+function callUnrolled(compiler: Compiler, operator: Operator, e: Extract<Expression, { kind: 'name' }>, scope: Scope, mode: Mode): Code {
+  const run = unrolled(compiler, operator, () => {
+    const { scope: inner, fresh } = enter(compiler, operator, e.args, scope, e.place)
+    return withOwnLocals(compiler, compiler.code(operator.body, inner, mode), fresh, 0).run
+  })
+  // What is not compiled yet may read anything.
+  return { run: placed(e.place, run), level: 2, from: 0 }
+}
+
+/** Whether a recursive operator reads variables itself, beside its arguments. */
+export function readsVariables(operator: Operator, mode: Mode): boolean {
+  return (frames.get(operator)?.get(mode)?.code?.level ?? 0) > 0
+}
+
 /** Operators that use themselves keep their locals per call. */
 function callRecursive(compiler: Compiler, operator: Operator, e: Extract<Expression, { kind: 'name' }>, scope: Scope, mode: Mode): Code {
   const { locals } = compiler.machine
@@ -191,6 +220,9 @@ function callRecursive(compiler: Compiler, operator: Operator, e: Extract<Expres
     if ((operator.parameters[i]?.arity ?? 0) === 0) return { code: compiler.code(arg, scope, mode), closed: null }
     return callableFor(compiler, arg, scope, mode)
   })
+  if (e.args.length !== operator.parameters.length)
+    throw failure(e.place, `${operator.name} takes ${operator.parameters.length} arguments, not ${e.args.length}`)
+  const all = combined(given.map(({ code }) => code))
   let frame = frames.get(operator)?.get(mode)
   if (frame === undefined) {
     const first = compiler.machine.slots
@@ -214,9 +246,8 @@ function callRecursive(compiler: Compiler, operator: Operator, e: Extract<Expres
       for (const [i, value] of saved.entries()) locals[body.first + i] = value
     }
   }
-  const all = combined(given.map(({ code }) => code))
   // While its own body is read, nothing is known of it, and nothing may be taken for constant.
-  if (body.code === null) return { run, level: all.level, from: Math.min(all.from, body.first) }
+  if (body.code === null) return { run: placed(e.place, run), level: all.level, from: Math.min(all.from, body.first) }
   const outside = body.code.from >= body.first ? none : body.code.from
   return { run, level: Math.max(all.level, body.code.level) as Code['level'], from: Math.min(all.from, outside) }
 }

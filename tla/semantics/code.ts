@@ -52,12 +52,21 @@ export function failure(place: SourcePlace | undefined, message: string): UserEr
   return new UserError('bad-model', place === undefined ? message : `${placeText(place)}: ${message}`)
 }
 
+/** A temporal formula where a value is needed. */
+export class TemporalUse extends UserError {
+  constructor(place: SourcePlace, message: string) {
+    super('bad-model', `${placeText(place)}: ${message}`)
+  }
+}
+
 /** An `Assert` that is false, with its place. */
 export class FailedAssert extends UserError {}
 
 /** The first place that knows of a problem is the nearest. */
 export function located(error: unknown, place: SourcePlace): unknown {
   if (error instanceof AssertProblem) return new FailedAssert('bad-model', `${placeText(place)}: ${error.message}`)
+  if (error instanceof RangeError && error.message.includes('call stack'))
+    return failure(place, 'the recursion here is too deep; see that it comes to an end')
   return error instanceof TlaProblem ? failure(place, error.message) : error
 }
 

@@ -104,6 +104,8 @@ const operators: Readonly<Record<string, (...args: never[]) => Operand>> = {
   ExistsSurjection: (from: Operand, to: Operand) =>
     elementsOf(to).length === 0 ? elementsOf(from).length === 0 : elementsOf(from).length >= elementsOf(to).length,
   ExistsBijection: (from: Operand, to: Operand) => elementsOf(from).length === elementsOf(to).length,
+  SumFunction: (f: Operand) => sumOf(functionIn(f).values),
+  SumFunctionOnSet: (f: Operand, set: Operand) => sumOf(elementsOf(set).map((x) => applied(functionIn(f), x))),
   // FiniteSetsExt
   Max: (set: Operand) => best(set, (a, b) => a > b),
   Min: (set: Operand) => best(set, (a, b) => a < b),

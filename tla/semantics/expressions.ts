@@ -3,17 +3,21 @@ import { nearest } from '../../core/names.ts'
 import type { Definition, Expression, SourcePlace } from '../syntax/tree.ts'
 import { elementsOf, equal, functionsFrom, isTrue, listed, productOf, recordsOf } from '../values/operators.ts'
 import { functionOn, type Operand, sequence, setInOrder, setOf, TlaProblem, type TlaValue } from '../values/value.ts'
-import { bindingCode } from './binders.ts'
+import { bindingCode, unlistedElements } from './binders.ts'
 import { callNative, callOperator, enter, standsForItself, withOwnLocals } from './calls.ts'
-import { combined, constant, failure, none, once, oncePerState, placed } from './code.ts'
+import { combined, constant, failure, none, once, oncePerState, placed, TemporalUse } from './code.ts'
 import { applicationCode, definedFunction, updateOf } from './functions.ts'
 import type { TlaMachine } from './machine.ts'
 import { membershipCode, subsetCode } from './membership.ts'
+import { valuesIn } from './problems.ts'
 import type { Binding, Callable, Code, Formula, MappedVariable, Mode, Operator, Scope } from './scope.ts'
+import { composition, unionOf } from './standard.ts'
 
 export interface Hooks {
   /** Whether an action can happen. */
   readonly enabled: (action: Expression, scope: Scope) => Code
+  /** Whether the step from the state to the next one is one of an action. */
+  readonly taken: (action: Expression, scope: Scope) => Code
   /** The names that an instance brings. */
   readonly instance: (
     binding: Extract<Binding, { kind: 'instance' }>,
@@ -52,6 +56,23 @@ export class Compiler {
     if (made.level === 0) return { ...made, run: once(made.run) }
     // A variable is read at once, and definitions see to it themselves.
     return expression.kind === 'name' && expression.args.length === 0 ? made : oncePerState(this.machine, made)
+  }
+
+  /** Of an expression that can be evaluated once in a state; `null` for one about steps or executions. */
+  inState(expression: Expression, scope: Scope): Code | null {
+    try {
+      const code = this.code(expression, scope, 'now')
+      return code.level === 2 ? null : code
+    } catch (error) {
+      if (error instanceof TemporalUse) return null
+      throw error
+    }
+  }
+
+  /** Of a CASE in which nothing is true. */
+  noCase({ arms }: Extract<Expression, { kind: 'case' }>, scope: Scope, mode: Mode): string {
+    const tests = arms.map(([test]) => test)
+    return `no case is true, and there is no OTHER${valuesIn(this, tests, scope, mode)}`
   }
 
   /** A test, with the place for what is wrong in it. */
@@ -100,7 +121,7 @@ export class Compiler {
   #lookup(name: string, scope: Scope, place: SourcePlace): Binding {
     const binding = scope.get(name)
     if (standsForItself.has(name))
-      throw failure(place, `${name} is temporal, and cannot be part of an expression; a quantifier around it needs a constant set`)
+      throw new TemporalUse(place, `${name} is temporal, and cannot be part of an expression; a quantifier around it needs a constant set`)
     if (binding === undefined) {
       const near = nearest(name, scope.names)
       throw failure(
@@ -144,7 +165,7 @@ export class Compiler {
         const run = (): Operand => {
           for (const { test, value } of arms) if (test.run()) return value.run()
           if (other !== null) return other.run()
-          throw new TlaProblem('no case is true, and there is no OTHER')
+          throw new TlaProblem(this.noCase(e, scope, mode))
         }
         return {
           run: placed(place, run),
@@ -235,7 +256,7 @@ export class Compiler {
       case 'eventually':
       case 'fair':
       case 'hidden':
-        throw failure(
+        throw new TemporalUse(
           place,
           'a temporal formula cannot be part of an expression; only what SPECIFICATION and PROPERTY name may be temporal',
         )
@@ -251,8 +272,8 @@ export class Compiler {
       const { body, name } = definition
       const binding = inner.get(name) as Operator
       if (binding.isRecursive) continue
-      const code = this.code(body, inner, 'now')
-      if (code.level === 2) continue
+      const code = this.inState(body, inner)
+      if (code === null) continue
       const slot = this.machine.newSlot()
       fresh.push(slot)
       inner.set(name, { kind: 'late', slot, code, body, scope: inner })
@@ -274,8 +295,11 @@ export class Compiler {
         const run = mode === 'now' ? () => machine.now(index) : () => machine.nextOf(index)
         return { run: placed(place, run), level: mode === 'now' ? 1 : 2, from: none }
       }
-      case 'local':
-        return { run: () => locals[binding.slot] as Operand, level: 0, from: binding.slot }
+      case 'local': {
+        const { slot, primed } = binding
+        if (mode === 'next') primed?.()
+        return { run: () => locals[slot] as Operand, level: primed === undefined ? 0 : 1, from: slot }
+      }
       case 'expression': {
         if (binding.mapped === undefined || mode === 'now' || !this.isEnabling) return this.code(binding.body, binding.scope, mode)
         const index = this.mappedVariable(binding, binding.mapped)
@@ -304,6 +328,9 @@ export class Compiler {
       }
       case 'native': {
         const [element, set] = args
+        if (binding === composition && mode === 'now') return this.#hooks.taken(e, scope)
+        const sets = name === 'UNION' && element !== undefined ? unlistedElements(this, element, scope, mode) : null
+        if (sets !== null) return { ...sets, run: placed(place, () => unionOf(sets.list())) }
         const within = subsetCode(this, e, scope, mode)
         if (within !== null) return within
         if ((name === '\\in' || name === '\\notin') && element !== undefined && set !== undefined) {

@@ -70,6 +70,8 @@ export class TlaMachine {
   /** The next state, where it is known as a whole. */
   after: VariableStore | null = null
   next: (Next | undefined)[] = []
+  /** The variables whose next values were looked at, while somebody wants to know. */
+  #consulted: Set<number> | null = null
 
   get store(): VariableStore | null {
     return this.#store
@@ -128,9 +130,32 @@ export class TlaMachine {
     return setOf(others.filter(accepts))
   }
 
+  changeOf(variable: number): Next | undefined {
+    this.#consulted?.add(variable)
+    return this.next[variable]
+  }
+
+  /** Evaluates something of the next state once, for as long as the variables that it reads keep the next values that they were given. */
+  whileUnchanged(run: () => Operand): () => Operand {
+    let known: { readonly turn: number; readonly changes: readonly [number, Next | undefined][]; readonly value: Operand } | null = null
+    return () => {
+      if (this.after !== null) return run()
+      if (known?.turn === this.turn && known.changes.every(([variable, change]) => this.changeOf(variable) === change)) return known.value
+      const [outer, consulted] = [this.#consulted, new Set<number>()]
+      this.#consulted = consulted
+      try {
+        known = { value: run(), turn: this.turn, changes: [...consulted].map((variable) => [variable, this.next[variable]]) }
+        return known.value
+      } finally {
+        this.#consulted = outer
+        for (const variable of consulted) outer?.add(variable)
+      }
+    }
+  }
+
   nextOf(variable: number): TlaValue {
     if (this.after !== null) return this.after.whole(variable)
-    const next = this.next[variable]
+    const next = this.changeOf(variable)
     if (next === undefined) throw new TlaProblem(`${this.names[variable]}' is read before it has a value`)
     if (next === same) return this.now(variable)
     if ('value' in next) return next.value
@@ -143,7 +168,7 @@ export class TlaMachine {
 
   nextAt(variable: number, path: readonly TlaValue[]): TlaValue {
     if (this.after !== null) return this.after.at(variable, path)
-    const next = this.next[variable]
+    const next = this.changeOf(variable)
     if (next === same) return this.nowAt(variable, path)
     if (next === undefined || !('changes' in next)) return path.reduce(applied, this.nextOf(variable))
     for (const [{ path: changed }, value] of next.changes) {
@@ -156,9 +181,9 @@ export class TlaMachine {
 
 /** Whether a variable, now or next, is a set with this element. */
 export function holds(machine: TlaMachine, variable: number, element: TlaValue, mode: Mode): boolean {
-  const { store, after, next } = machine
+  const { store, after } = machine
   if (variable >= machine.names.length) return isIn(element, mode === 'now' ? machine.now(variable) : machine.nextOf(variable))
-  const change = mode === 'now' || after !== null ? same : next[variable]
+  const change = mode === 'now' || after !== null ? same : machine.changeOf(variable)
   if (typeof change === 'object' && 'added' in change) {
     if (change.added.includes(element)) return true
     if (change.removed.includes(element)) return false

@@ -3,6 +3,7 @@ import { UserError } from '../../core/errors.ts'
 import { suggest } from '../../core/names.ts'
 import type { ConfiguredValue, TlcConfiguration } from '../syntax/configuration.ts'
 import { parseModule } from '../syntax/parser.ts'
+import { placeText } from '../syntax/tokens.ts'
 import type { Definition, Expression, Module, SourcePlace, Unit } from '../syntax/tree.ts'
 import { ModelValue } from '../values/value.ts'
 import { mentions } from './candidates.ts'
@@ -44,6 +45,14 @@ export class Modules {
     const units = module.units.map((unit) => (unit.kind === 'local' ? unit.definition : unit))
     this.#extend({ ...module, units }, this.root, null, new Set())
     for (const { name, value } of this.#configuration.constants) {
+      // Also where it is never evaluated.
+      if (value.kind === 'operator' && this.root.get(value.name) === undefined)
+        throw new UserError(
+          'bad-file',
+          `the configuration names ${value.name}, which is not defined${suggest(value.name, [...this.root.own.keys()])}`,
+        )
+      if (value.module === null && this.root.get(name)?.kind === 'variable')
+        throw new UserError('bad-file', `the configuration gives a value to ${name}, which is a variable; do so in the initial states`)
       if (value.module !== null) this.#module(value.module, { module: 'the configuration', line: 0, column: 0 })
       else if (this.root.has(name)) continue
       // What is built in is replaced for all modules.
@@ -65,8 +74,8 @@ export class Modules {
       this.#parsed.set(unit.module.name, unit.module)
       this.#nested.add(unit.module)
     }
-    for (const name of module.extends) {
-      const extended = this.#module(name)
+    for (const { name, place } of module.extends) {
+      const extended = this.#module(name, place)
       if (extended === null) addLibrary(name, scope)
       else this.#extend(extended, scope, outside, seen)
     }
@@ -102,6 +111,7 @@ export class Modules {
           break
         }
         default:
+          if (unit.kind === 'operator') refuseSecond(unit, scope)
           this.define([unit], scope, within, module, outside === null)
       }
     }
@@ -214,11 +224,17 @@ export class Modules {
     const inner = new Scope(around, [], `${scope.instances} ${within}:${line}:${column}`)
     if (module === null) addLibrary(definition.module, inner)
     else this.#extend(module, inner, outside, new Set())
+    for (const [name] of definition.substitutions)
+      if (!inner.has(name))
+        throw failure(
+          definition.place,
+          `module ${definition.module} has no constant or variable ${name}${suggest(name, [...inner.own.keys()])}`,
+        )
     if (args.length === 0) binding.known = inner
     return inner
   }
 
-  #module(name: string, place?: SourcePlace): Module | null {
+  #module(name: string, place: SourcePlace): Module | null {
     const known = this.#parsed.get(name)
     if (known !== undefined) return known
     const file = this.#read(name)
@@ -230,6 +246,13 @@ export class Modules {
     this.#parsed.set(name, module)
     return module
   }
+}
+
+/** Of two modules that define a name in different ways, one would be passed over. */
+function refuseSecond({ name, text, body }: Extract<Definition, { kind: 'operator' }>, scope: Scope): void {
+  const first = scope.own.get(name)
+  if (first?.kind === 'operator' && first.name === name && first.text !== text)
+    throw failure(body.place, `${name} is defined at ${placeText(first.body.place)} already; give one of them another name`)
 }
 
 function addLibrary(name: string, scope: Scope): void {

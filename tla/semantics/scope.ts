@@ -82,7 +82,8 @@ export interface MappedVariable {
 export type Binding =
   | { readonly kind: 'variable'; readonly index: number; readonly name: string }
   | { readonly kind: 'value'; readonly value: Operand }
-  | { readonly kind: 'local'; readonly slot: number }
+  /** `primed`: it stands for any argument, and tells where it is primed. */
+  | { readonly kind: 'local'; readonly slot: number; readonly primed?: () => void }
   | { readonly kind: 'callable'; readonly slot: number; readonly arity: number }
   /** Evaluated in its own scope wherever it is used. */
   | { readonly kind: 'expression'; readonly body: Expression; readonly scope: Scope; readonly mapped?: MappedVariable }

@@ -10,6 +10,7 @@ import {
   interval,
   isFinite,
   isIn,
+  isInfinite,
   isTrue,
   joinedSequences,
   listed,
@@ -80,7 +81,12 @@ const copies = (bag: Operand, element: TlaValue): number => {
 const inEither = (a: Operand, b: Operand): readonly TlaValue[] => (united(functionIn(a).domain, functionIn(b).domain) as ListedSet).elements
 const added = (a: Operand, b: Operand): TlaValue =>
   bagged(inEither(a, b).map((element) => [element, exact(copies(a, element) + copies(b, element))]))
+const changedBy = (bag: Operand, element: Operand, more: number): TlaValue => added(bag, functionOf([[listed(element), more]]))
 const within = (a: Operand, b: Operand): boolean => elementsOf(a).every((element) => isIn(element, b))
+
+export function unionOf(sets: readonly Operand[]): Operand {
+  return sets.some(isInfinite) ? sets.reduce(united) : setOf(sets.flatMap(elementsOf))
+}
 
 const operators: Readonly<Record<string, (...args: never[]) => Operand>> = {
   '=': equal,
@@ -92,10 +98,7 @@ const operators: Readonly<Record<string, (...args: never[]) => Operand>> = {
   '\\cap': common,
   '\\': without,
   SUBSET: (set: Operand) => subsets(set),
-  UNION: (sets: Operand) => {
-    const all = elementsOf(sets)
-    return setOf(all.flatMap(elementsOf))
-  },
+  UNION: (sets: Operand) => unionOf(elementsOf(sets)),
   DOMAIN: (f: Operand) => functionIn(f).domain,
   '+': (a: Operand, b: Operand) => exact(integer(a) + integer(b)),
   '-': (a: Operand, b: Operand) => exact(integer(a) - integer(b)),
@@ -154,6 +157,10 @@ const operators: Readonly<Record<string, (...args: never[]) => Operand>> = {
   },
   '(-)': (a: Operand, b: Operand) => bagged(inEither(a, b).map((element) => [element, copies(a, element) - copies(b, element)])),
   '\\sqsubseteq': (a: Operand, b: Operand) => inEither(a, b).every((element) => copies(a, element) <= copies(b, element)),
+  // BagsExt
+  BagAdd: (bag: Operand, element: Operand) => changedBy(bag, element, 1),
+  BagRemove: (bag: Operand, element: Operand) => changedBy(bag, element, -1),
+  BagRemoveAll: (bag: Operand, element: Operand) => changedBy(bag, element, -copies(bag, listed(element))),
 }
 
 type Test = () => boolean
@@ -183,7 +190,7 @@ const higher: Readonly<Record<string, Native>> = {
 
 /** `A \cdot B`, which actions know what to do with. */
 export const composition: Native = plain((_a: Operand, _b: Operand): Operand => {
-  throw new TlaProblem('\\cdot joins actions, and stands only in Next and what it is made of; write the step that both make together')
+  throw new TlaProblem('\\cdot joins actions, and cannot be primed or be an argument; write the step that both make together')
 })
 
 type Refused = Readonly<Record<string, readonly [arity: number, advice: string]>>

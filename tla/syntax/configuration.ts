@@ -49,7 +49,8 @@ const constants = ['CONSTANT', 'CONSTANTS']
 const statements = [...Object.keys(single), ...Object.keys(many), ...constants, 'CHECK_DEADLOCK']
 
 export function parseConfiguration(text: string, file: string): TlcConfiguration {
-  return reading(text, file).configuration()
+  // As Specifying Systems spells it.
+  return reading(text.replace(/\bACTION-CONSTRAINT/g, 'ACTION_CONSTRAINT'), file).configuration()
 }
 
 /** A value as configurations have them: a number, a string, TRUE, a name that equals itself only, or a set of these. */
@@ -129,12 +130,17 @@ function reading(text: string, file: string): { readonly configuration: () => Tl
         if (!result.checkDeadlock && !skip('FALSE')) fail('TRUE or FALSE')
       } else
         while (isName()) {
+          const first = at
           const name = word()
           const isOperator = skip('<-')
           if (!isOperator) take('=')
           const module = skip('[') ? word() : null
           if (module !== null) take(']')
           const given: ConfiguredValue = isOperator ? { kind: 'operator', name: word(), module } : { kind: 'value', value: value(), module }
+          if (result.constants.some((other) => other.name === name && other.value.module === module)) {
+            at = first
+            refuse(`${name} is there twice; keep one`)
+          }
           result.constants.push({ name, value: given })
         }
     }

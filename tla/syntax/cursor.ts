@@ -87,6 +87,12 @@ export class Cursor {
     throw new UserError('bad-file', `${placeText(this.place)}: expected ${expected}, found ${found}`)
   }
 
+  /** Adds a name to those of a module, a LET or a record, where it must be new. */
+  once(names: Set<string>, name: string, place: SourcePlace): void {
+    if (names.has(name)) throw new UserError('bad-file', `${placeText(place)}: ${name} is there twice; remove one, or give it another name`)
+    names.add(name)
+  }
+
   /** The number of a step in a proof, as in <2>1. */
   get isStep(): boolean {
     return this.is('<') && this.isFirstOfLine && this.peek(1).isClose && this.peek(2).text === '>'

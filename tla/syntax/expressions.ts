@@ -127,7 +127,13 @@ export abstract class ExpressionParser extends Cursor {
     if (text === 'CASE') return this.#cases(place)
     if (text === 'LET') {
       const definitions: Definition[] = []
-      while (!this.skip('IN')) definitions.push(this.definition())
+      const names = new Set<string>()
+      while (!this.skip('IN')) {
+        const at = this.place
+        const definition = this.definition()
+        if (definition.kind !== 'recursive' && definition.name !== null) this.once(names, definition.name, at)
+        definitions.push(definition)
+      }
       return { place, kind: 'let', definitions, body: this.expression() }
     }
     if (text === 'LAMBDA') {
@@ -210,7 +216,9 @@ export abstract class ExpressionParser extends Cursor {
   #bracket(place: SourcePlace): Expression {
     const next = this.peek(1).text
     if (this.token.kind === 'word' && (next === '|->' || next === ':')) {
+      const names = new Set<string>()
       const fields = this.list((): readonly [string, Expression] => {
+        this.once(names, this.token.text, this.place)
         const name = this.word()
         this.take(next)
         return [name, this.expression()]
@@ -340,8 +348,9 @@ export abstract class ExpressionParser extends Cursor {
   }
 
   #bound(): Bound {
+    const place = this.place
     const names = this.list(() => (this.skip('<<') ? this.#tupleOfNames() : this.name('a name')))
-    return { names, set: this.skip('\\in') ? this.expression() : null }
+    return { place, names, set: this.skip('\\in') ? this.expression() : null }
   }
 
   #tupleOfNames(): readonly string[] {

@@ -1,6 +1,7 @@
 /** Modules as trees. */
+import { UserError } from '../../core/errors.ts'
 import { ExpressionParser } from './expressions.ts'
-import { moduleTokens, type Token } from './tokens.ts'
+import { moduleTokens, placeText, type Token } from './tokens.ts'
 import type { Definition, Expression, Module, ModuleInstance, Parameter, SourcePlace, Unit } from './tree.ts'
 import { infix, postfix, steps, theorems } from './words.ts'
 
@@ -8,8 +9,36 @@ export function parseModule(text: string, file: string): Module {
   return new ModuleParser(moduleTokens(text, file), text).module()
 }
 
+/** What a unit declares or defines. RECURSIVE only announces that. */
+function namesOf(unit: Unit): readonly string[] {
+  if (unit.kind === 'local') return namesOf(unit.definition)
+  if (unit.kind === 'constants' || unit.kind === 'variables') return unit.names
+  return 'name' in unit && unit.name !== null ? [unit.name] : []
+}
+
+/** Whether an expression has a name in it, and does not bind that anywhere. */
+function uses(body: Expression, name: string): boolean {
+  let [isUsed, isBound] = [false, false]
+  const look = (node: unknown): void => {
+    if (typeof node !== 'object' || node === null) return
+    const {
+      kind,
+      name: own,
+      names,
+      path,
+    } = node as { kind?: string; name?: unknown; names?: readonly unknown[]; path?: readonly unknown[] }
+    if (own === name && kind === 'name') isUsed ||= path?.length === 0
+    else isBound ||= own === name || names?.flat().includes(name) === true
+    for (const part of Object.values(node)) look(part)
+  }
+  look(body)
+  return isUsed && !isBound
+}
+
 class ModuleParser extends ExpressionParser {
   readonly #source: string
+  /** What RECURSIVE has announced. */
+  readonly #recursive: Set<string> = new Set()
 
   constructor(tokens: readonly Token[], source: string) {
     super(tokens)
@@ -21,12 +50,18 @@ class ModuleParser extends ExpressionParser {
     this.take('MODULE')
     const name = this.name('the name of the module')
     this.take('----')
-    const extended = this.skip('EXTENDS') ? this.list(() => this.name('the name of a module')) : []
+    const extended = this.skip('EXTENDS') ? this.list(() => ({ place: this.place, name: this.name('the name of a module') })) : []
     const units: Unit[] = []
+    const names = new Set<string>()
     while (!this.skip('====')) {
+      const place = this.place
       if (this.token.kind === 'end') this.fail('==== at the end of the module')
       if (this.is('----') && this.peek(1).text === 'MODULE') units.push({ kind: 'module', module: this.module() })
-      else if (!this.skip('----')) units.push(...this.#unit())
+      else if (!this.skip('----')) {
+        const more = this.#unit()
+        for (const one of more.flatMap(namesOf)) this.once(names, one, place)
+        units.push(...more)
+      }
     }
     return { name, extends: extended, units }
   }
@@ -68,7 +103,11 @@ class ModuleParser extends ExpressionParser {
 
   definition(): Definition {
     const place = this.place
-    if (this.skip('RECURSIVE')) return { kind: 'recursive', names: this.list(() => this.parameter().name) }
+    if (this.skip('RECURSIVE')) {
+      const names = this.list(() => this.parameter().name)
+      for (const name of names) this.#recursive.add(name)
+      return { kind: 'recursive', names }
+    }
     if (this.is('INSTANCE')) return this.#instance(null, [], place)
     // -. a == ...
     if (this.is('-') && this.peek(1).text === '.') {
@@ -100,7 +139,11 @@ class ModuleParser extends ExpressionParser {
     const parameters = this.skip('(') ? this.list(() => this.parameter()) : []
     if (parameters.length > 0) this.take(')')
     this.take('==')
-    return this.is('INSTANCE') ? this.#instance(name, parameters, place) : { kind: 'operator', name, parameters, ...this.#body() }
+    if (this.is('INSTANCE')) return this.#instance(name, parameters, place)
+    const { body, text } = this.#body()
+    if (!this.#recursive.has(name) && !parameters.some((parameter) => parameter.name === name) && uses(body, name))
+      throw new UserError('bad-file', `${placeText(place)}: ${name} uses itself; announce it with RECURSIVE`)
+    return { kind: 'operator', name, parameters, body, text }
   }
 
   #body(): Pick<Extract<Definition, { kind: 'operator' }>, 'body' | 'text'> {

@@ -12,6 +12,8 @@ export interface Bound {
   readonly names: readonly (string | readonly string[])[]
   /** `null`: unbounded. */
   readonly set: Expression | null
+  /** Absent where nobody wrote it so. */
+  readonly place?: SourcePlace
 }
 
 export interface Parameter {
@@ -96,6 +98,6 @@ export type Unit =
 
 export interface Module {
   readonly name: string
-  readonly extends: readonly string[]
+  readonly extends: readonly { readonly name: string; readonly place: SourcePlace }[]
   readonly units: readonly Unit[]
 }

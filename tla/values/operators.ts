@@ -159,7 +159,7 @@ export function isInfinite(set: Operand): boolean {
   return set instanceof LazySet && set.list === null
 }
 
-/** `IsFiniteSet(set)`. What is not listed may be finite all the same: `[{} -> Nat]`. */
+/** `IsFiniteSet(set)`. What is not listed may be finite all the same: `{} \X Nat`. */
 export function isFinite(set: Operand): boolean {
   const size = sizeOf(set)
   if (Number.isNaN(size)) throw new TlaProblem(`whether ${textOf(set)} is finite cannot be told from its definition`)
@@ -176,7 +176,7 @@ export function functionsFrom(from: Operand, to: Operand): LazySet {
   const made = new LazySet(
     `[${textOf(from)} -> ${textOf(to)}]`,
     has,
-    isInfinite(from) || isInfinite(to) ? null : all,
+    isInfinite(from) || (isInfinite(to) && sizeOf(from) > 0) ? null : all,
     () => sizeOf(to) ** sizeOf(from),
   )
   if (from instanceof ListedSet && to instanceof ListedSet) {
@@ -215,7 +215,10 @@ export function productOf(factors: readonly Operand[]): LazySet {
 export function sequencesOver(set: Operand): LazySet {
   const has = (value: TlaValue): boolean =>
     value instanceof FunctionValue && value.isSequence && value.values.every((one) => isIn(one, set))
-  return new LazySet(`Seq(${textOf(set)})`, has, null, () => (sizeOf(set) === 0 ? 1 : Number.POSITIVE_INFINITY))
+  const isEmpty = set instanceof ListedSet && set.elements.length === 0
+  return new LazySet(`Seq(${textOf(set)})`, has, isEmpty ? () => [sequence([])] : null, () =>
+    sizeOf(set) === 0 ? 1 : Number.POSITIVE_INFINITY,
+  )
 }
 
 /** The sequences of at most so many elements. */

@@ -1,0 +1,26 @@
+/** What an expression that has no value was given. */
+import type { Expression } from '../syntax/tree.ts'
+import { textOf } from '../values/value.ts'
+import type { Compiler } from './expressions.ts'
+import type { Mode, Scope } from './scope.ts'
+
+const textMax = 200
+
+/** The variables, arguments and bound names in some expressions with their present values, as the end of a sentence. */
+export function valuesIn(compiler: Compiler, expressions: readonly Expression[], scope: Scope, mode: Mode): string {
+  const texts = new Map<string, string>()
+  const look = (node: unknown): void => {
+    if (typeof node !== 'object' || node === null) return
+    const e = node as Expression
+    if (e.kind === 'name' && e.path.length === 0 && ['variable', 'local', 'late', 'value'].includes(scope.get(e.name)?.kind ?? '')) {
+      try {
+        const text = textOf(compiler.code(e, scope, mode).run())
+        if (text !== e.name) texts.set(e.name, `${e.name} = ${text.length > textMax ? `${text.slice(0, textMax)} …` : text}`)
+      } catch {
+        // It has no value here, and was not needed.
+      }
+    } else for (const part of Object.values(node)) look(part)
+  }
+  look(expressions)
+  return texts.size === 0 ? '' : `, where ${[...texts.values()].join(', ')}`
+}
