@@ -75,7 +75,7 @@ export class CompiledSearch {
       questions: search.#questions(),
       reserve,
       growing: () => search.#forget(),
-      indexing: () => search.#helpers?.close(),
+      indexTogether: (states: CompiledStates) => search.#indexTogether(states),
       roundCount: check.workers > 1 ? roundsEach * check.workers : 0,
     }
     const states = search.#leave(options) ?? CompiledStates.of(space.table, roomy.words > layout.words ? layout : roomy, options)
@@ -193,10 +193,16 @@ export class CompiledSearch {
     const { workers } = this.#check
     if (workers === 1 || !this.#isTogether || states.size < tuning.helpersFrom || !(states instanceof CompiledStates)) return null
     const known = this.#helpers
-    if (known?.states === states && known.places === states.memory.places) return known
+    if (known?.isFor(states)) return known
     known?.end()
     this.#helpers = new Helpers(states, workers - 1)
     return this.#helpers
+  }
+
+  #indexTogether(states: CompiledStates): boolean {
+    if (!this.#isTogether || !this.#helpers?.isFor(states)) return false
+    this.#helpers.index()
+    return true
   }
 
   #forget(): void {

@@ -11,8 +11,8 @@ export interface CompiledOptions {
   readonly reserve: (bytes: number) => void
   /** Is told before the memory grows: what is known of the model may then be overwritten. */
   readonly growing: () => void
-  /** Is told before states are indexed anew. */
-  readonly indexing: () => void
+  /** Indexes the states anew with other threads. Returns whether there are any for this. */
+  readonly indexTogether: (states: CompiledStates) => boolean
   /** How many rounds other threads work in, if any do. */
   readonly roundCount: number
 }
@@ -157,8 +157,12 @@ export class CompiledStates extends LoopStates<IndexedPlaces> {
   }
 
   #reindex(): void {
-    this.#options.indexing()
-    this.module.reindex(this.#indexed - 1)
+    const { module } = this
+    module.indexMask.value = this.#indexed - 1
+    if (!this.#options.indexTogether(this)) {
+      module.clearIndex(0, this.#indexed)
+      module.indexStates(0, this.size)
+    }
     this.#room = Math.floor(loadMax * this.#indexed)
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Threads that expand states ahead of a search, see `assembly/ahead.ts`. They know only what the compiled loop has in its memory, and nothing of the
+ * Threads that expand states ahead of a search and help to index them, see `assembly/ahead.ts`. They know only what the compiled loop has in its memory, and nothing of the
  * model.
  */
 import { Worker } from 'node:worker_threads'
@@ -9,7 +9,7 @@ import { type EngineQuestions, instantiate, moduleFor, type SharedExports } from
 import { tuning } from './tuning.ts'
 
 /** In how many rounds each thread can be ahead. */
-export const roundsEach = 4
+export const roundsEach = 8
 /** For more bytes of parts than these, there is no room in the place of a round. */
 const partsMax = 2 ** 16
 /** More threads would only wait for the one that stores. */
@@ -27,7 +27,7 @@ const questions: EngineQuestions = {
 }
 
 /** Words by which the threads wait for each other, see `assembly/ahead.ts`. */
-const [limit, ended] = [65, 66]
+const [begun, limit, ended] = [64, 65, 66]
 
 /** Plain text, so that it runs wherever the package was bundled into. */
 const script = `
@@ -44,9 +44,8 @@ for (;;) {
 `
 
 export class Helpers {
-  readonly states: CompiledStates
-  /** Where the memory grows, they are of no use any more. */
-  readonly places: CompiledStates['memory']['places']
+  readonly #states: CompiledStates
+  readonly #places: CompiledStates['memory']['places']
   readonly #module: SharedExports
   /** Another instance, with which this thread works while it waits. */
   readonly #own: SharedExports
@@ -62,8 +61,8 @@ export class Helpers {
       roundCount: roundsEach * (count + 1),
       roundStates: tuning.roundStates,
     }
-    this.states = states
-    this.places = states.memory.places
+    this.#states = states
+    this.#places = states.memory.places
     this.#module = states.module as SharedExports
     this.#own = instantiate(module, memory, questions) as SharedExports
     for (const [name, value] of Object.entries(places) as [keyof typeof places, number][]) {
@@ -76,17 +75,36 @@ export class Helpers {
     for (const thread of this.#threads) thread.on('error', () => {}).unref()
   }
 
+  /** Where the memory has grown, they are of no use any more. */
+  isFor(states: CompiledStates): boolean {
+    return states === this.#states && states.memory.places === this.#places
+  }
+
+  /** Makes the index anew. */
+  index(): void {
+    this.close()
+    for (const isEmpty of [false, true]) {
+      this.#module.openIndex(isEmpty)
+      this.#isOpen = true
+      Atomics.notify(this.#states.memory.words, limit)
+      while (this.#own.work() !== 0);
+      this.close()
+    }
+  }
+
   /** As `expand` of the module. */
   expand(from: number, to: number): number {
     const module = this.#module
+    const { words } = this.#states.memory
     if (!this.#isOpen && this.#isWorth(to - from) && module.isQuiet() !== 0) {
       module.open(from, to)
       this.#isOpen = true
+      Atomics.notify(words, limit)
     }
     while (this.#isOpen) {
       const isReady = module.isReady(from) !== 0
-      // Others may begin more now.
-      Atomics.notify(this.states.memory.words, limit)
+      // Waking a thread takes as long as several rounds, so it is woken for many.
+      if ((words[limit] as number) - (words[begun] as number) >= roundsEach) Atomics.notify(words, limit)
       if (isReady) return module.take(from)
       // On a busy machine, the thread that is at it may have to wait for a processor. This one goes on alone until then.
       if (this.#own.work() === 0) this.#stop()
@@ -97,7 +115,7 @@ export class Helpers {
   /** Waits until none of them is at work, so that things may move in memory. */
   close(): void {
     this.#stop()
-    const { words } = this.states.memory
+    const { words } = this.#states.memory
     while (true) {
       const before = Atomics.load(words, ended)
       if (this.#module.isQuiet() !== 0) return

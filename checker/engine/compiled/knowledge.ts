@@ -37,6 +37,9 @@ const partWords = 7
 const outcomesMax = 2 ** 11
 /** With fewer outcomes than these, sets of them are the bits of one number. */
 const setMax = 64
+const countersTogether = 256
+/** Words that a processor fetches at once. */
+const line = 16
 const judgementsMin = 4096
 const nearlyAll = 0.75
 const [no, yes] = [1, 2]
@@ -69,6 +72,8 @@ export class Knowledge implements EngineQuestions {
   readonly hasSets: boolean
   #homeless = 0
   #outcomes = 0
+  /** Where the next list is counted, and how many counters are left there. */
+  #counters = { next: 0, left: 0 }
 
   /** @param state any state: what the parts are does not depend on it */
   constructor(states: LoopStates, check: StateCheck) {
@@ -115,8 +120,9 @@ export class Knowledge implements EngineQuestions {
     const { data } = machine.successors.lists
     for (const [list, address] of this.#lists) {
       if (address === 0) continue
-      data[list + 1] = (data[list + 1] as number) + (words[address >>> 2] as number)
-      words[address >>> 2] = 0
+      const counter = (words[address >>> 2] as number) >>> 2
+      data[list + 1] = (data[list + 1] as number) + (words[counter] as number)
+      words[counter] = 0
     }
     for (let action = 0; action < enabled.length; action++) {
       const at = (this.#enabled >>> 2) + action
@@ -328,8 +334,17 @@ export class Knowledge implements EngineQuestions {
       outcomes[outcome >> 5] = (outcomes[outcome >> 5] as number) | (1 << (outcome & 31))
     }
     const address = memory.take(5 + actions.length + effects.length)
-    memory.words.set([0, positions.length, effects.length, ...outcomes, ...actions, ...effects], address >>> 2)
+    memory.words.set([this.#counter(), positions.length, effects.length, ...outcomes, ...actions, ...effects], address >>> 2)
     return address
+  }
+
+  /** Counters stand together, apart from what other threads read. */
+  #counter(): number {
+    if (this.#counters.left === 0)
+      this.#counters = { next: this.#states.memory.take(countersTogether + 2 * line) + 4 * line, left: countersTogether }
+    this.#counters.left--
+    this.#counters.next += 4
+    return this.#counters.next - 4
   }
 
   /** The address of what the entry at a position does, if it leads to another state. */

@@ -41,12 +41,14 @@ export interface Exports {
   skip(id: number, found: number): void
   add(state: Address): number
   numberOf(state: Address): number
-  reindex(mask: number): void
+  clearIndex(from: number, to: number): void
+  indexStates(from: number, to: number): void
   countEnabled(): void
 
   readonly states: Variable
   readonly parents: Variable
   readonly index: Variable
+  readonly indexMask: Variable
   readonly parts: Variable
   readonly partsEnd: Variable
   readonly operations: Variable
@@ -110,6 +112,7 @@ export interface VisitedExports {
 /** What the module for several threads has besides, see `assembly/ahead.ts`. */
 export interface SharedExports extends Exports {
   open(from: number, to: number): void
+  openIndex(isEmpty: boolean): void
   close(): void
   isQuiet(): number
   isReady(id: number): number

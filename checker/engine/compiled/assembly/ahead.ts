@@ -1,13 +1,12 @@
 /**
  * Several threads at one level of a search. The caller does everything in the order of the search, and it alone asks and stores. Others expand rounds
- * ahead of it, as far as everything is known, and drop successors that are known states. States of which something is not known they leave out: the
- * caller expands these when it comes to them. So it finds the same new states in the same order, with less to do for each.
+ * ahead of it, as far as everything is known. States of which something is not known they leave out: the caller expands these when it comes to them. So
+ * it finds the same new states in the same order. Others do not look into the index, since what one processor writes and others read is slow for all
+ * of them; they only help to make a larger one.
  */
 
-import { STATE } from './packed'
 import {
   asleep,
-  CANDIDATE,
   candidates,
   expand,
   goOnAfter,
@@ -26,7 +25,7 @@ import {
   tell,
   workIn,
 } from './search'
-import { fetch, isKnown, size } from './states'
+import { clearIndex, indexMask, indexStates, size } from './states'
 
 export * from './search'
 
@@ -42,14 +41,20 @@ export let roundStates: u32 = 0
 const BEGUN: usize = 256
 const LIMIT: usize = 260
 const ENDED: usize = 264
-/** How many states are stored. */
-const STORED: usize = 284
+/** What the rounds are for. */
+const TASK: usize = 284
 // Of the stretch of states that is expanded: its first round, where it begins and ends, and where the sleep sets begin.
 const FIRST: usize = 268
 const FROM: usize = 272
 const TO: usize = 276
 const SLEEP: usize = 280
 const TOLD: usize = 320
+
+const EXPANDING: u32 = 0
+const CLEARING: u32 = 1
+const INDEXING: u32 = 2
+/** Entries or states of a round that works on the index. */
+const INDEXED: u32 = 16384
 
 /** In the place of a round: the number of the last that was done there, plus 1. */
 const DONE: usize = 16
@@ -69,14 +74,26 @@ export let touched: u32 = 0
 
 /** Lets others expand states of one level. Until they are quiet again after `close`, nothing that they read may move. */
 export function open(from: u32, to: u32): void {
+  begin(EXPANDING, from, to)
+  store<usize>(SLEEP, asleep)
+  allow()
+}
+
+/** Lets others empty the index, or enter the states into it when it is empty. */
+export function openIndex(isEmpty: bool): void {
+  const to = isEmpty ? size : indexMask + 1
+  begin(isEmpty ? INDEXING : CLEARING, 0, to)
+  atomic.store<u32>(LIMIT, current + to / INDEXED + 1)
+}
+
+function begin(task: u32, from: u32, to: u32): void {
   own = scratch
   tell(TOLD)
   current = atomic.load<u32>(BEGUN)
+  store<u32>(TASK, task)
   store<u32>(FIRST, current)
   store<u32>(FROM, from)
   store<u32>(TO, to)
-  store<usize>(SLEEP, asleep)
-  allow()
 }
 
 /** Lets nobody begin anything more. */
@@ -126,18 +143,32 @@ export function take(id: u32): u32 {
   return next - id
 }
 
-/** Expands the next round that nobody has begun. Returns whether there was one. */
+/** Does the next round that nobody has begun. Returns whether there was one. */
 export function work(): bool {
   let round: u32
   do {
     round = atomic.load<u32>(BEGUN)
     if (round >= atomic.load<u32>(LIMIT)) return false
   } while (atomic.cmpxchg<u32>(BEGUN, round, round + 1) !== round)
+  learn(TOLD)
+  if (load<u32>(TASK) === EXPANDING) expandRound(round)
+  else indexRound(round)
+  atomic.add<u32>(ENDED, 1)
+  return true
+}
+
+function indexRound(round: u32): void {
+  const from = (round - load<u32>(FIRST)) * INDEXED
+  const to = min(load<u32>(TO), from + INDEXED)
+  if (load<u32>(TASK) === CLEARING) clearIndex(from, to)
+  else touched = indexStates(from, to)
+}
+
+function expandRound(round: u32): void {
   const first = load<u32>(FIRST)
   const from = load<u32>(FROM) + (round - first) * roundStates
   const to = min(load<u32>(TO), from + roundStates)
   const place = placeOf(round)
-  learn(TOLD)
   const isNew = first !== stretch
   workIn(place, TOLD, isNew ? load<usize>(SLEEP) : asleep)
   passSleep(isNew ? load<u32>(FROM) : reached, from)
@@ -148,14 +179,11 @@ export function work(): bool {
   memory.fill(listsEnd + MARKS, 0, partsEnd - parts)
   expandKnown(from, to)
   atomic.store<u32>(place + DONE, round + 1)
-  atomic.add<u32>(ENDED, 1)
-  return true
 }
 
 /** Lets others begin as many rounds as there are places, from the current one on. */
 function allow(): void {
   const all = (load<u32>(TO) - load<u32>(FROM) + roundStates - 1) / roundStates
-  atomic.store<u32>(STORED, size)
   atomic.store<u32>(LIMIT, min(load<u32>(FIRST) + all, current + roundCount))
 }
 
@@ -167,10 +195,8 @@ function addLookups(counts: usize): void {
   for (let part = parts; part < partsEnd; part += PART, counts += PART) store<u32>(part, load<u32>(part, 24) + load<u32>(counts), 24)
 }
 
-/** Expands states as far as they are known, and drops known successors. */
+/** Expands states as far as they are known. */
 function expandKnown(from: u32, to: u32): void {
-  const firstHead = heads
-  const firstCandidate = candidates
   for (let id = from; id < to; id++) {
     const done = expand(id, to)
     if (done > 0) goOnAfter(heads + <usize>(done - 1) * HEAD)
@@ -183,17 +209,5 @@ function expandKnown(from: u32, to: u32): void {
     store<usize>(heads, asleep, 12)
     store<u32>(heads, UNKNOWN, 16)
     goOnAfter(heads)
-  }
-  touched = fetch(firstCandidate, candidates, CANDIDATE)
-  const stored = atomic.load<u32>(STORED)
-  let at = firstCandidate
-  let kept = firstCandidate
-  for (let head = firstHead; head < heads; head += HEAD) {
-    for (const end = load<usize>(head); at < end; at += CANDIDATE) {
-      if (isKnown(at, load<u32>(at, STATE), stored)) continue
-      if (kept !== at) memory.copy(kept, at, CANDIDATE)
-      kept += CANDIDATE
-    }
-    store<usize>(head, kept)
   }
 }

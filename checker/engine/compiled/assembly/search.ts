@@ -75,7 +75,7 @@ export let edge: i32 = -1
 // Of a part of the successors: its map, or where its arguments are taken from: a table by value, its length, and the slot's word, shift and mask; and how
 // often it was looked up there.
 export const PART: usize = 28
-// Of a list: how often it was the answer, how many successors it has, how many of them are other states, the set of their outcomes, its actions, and the addresses of the
+// Of a list: where it is counted how often it was the answer, how many successors it has, how many of them are other states, the set of their outcomes, its actions, and the addresses of the
 // effects that lead to these: an outcome, how many operations, for each word the bits to keep and to set, and for each operation word, shift, mask and
 // number. Few effects are in many lists, so that most of what is read again and again stays in the processor's caches.
 const LIST: usize = 20
@@ -85,7 +85,7 @@ const OPERATION: usize = 16
 // of them are outside, and the set of sleeping outcomes that lead outside or nowhere.
 export const HEAD: usize = 32
 // Of a successor: its words, their hash, and the step; or the outcome, and the set of those that need not be taken there if they commute with it.
-export const CANDIDATE: usize = STATE + 16
+const CANDIDATE: usize = STATE + 16
 
 const ASLEEP: u32 = 0x80000000
 
@@ -351,21 +351,24 @@ function use(from: usize, to: usize): void {
     let actions: u32 = 0
     for (let at = from; at < to; at += 4) {
       const list = load<usize>(at)
-      store<u32>(list, load<u32>(list) + 1)
+      countUse(list)
       actions |= load<u32>(list, LIST)
     }
     countActions(actions)
     return
   }
-  for (let at = from; at < to; at += 4) {
-    const list = load<usize>(at)
-    store<u32>(list, load<u32>(list) + 1)
-  }
+  for (let at = from; at < to; at += 4) countUse(load<usize>(at))
   for (let word: u32 = 0; word < actionWords; word++) {
     let actions: u32 = 0
     for (let at = from; at < to; at += 4) actions |= load<u32>(load<usize>(at) + 4 * word, LIST)
     addSet(actions, 1, enabled + 128 * word)
   }
+}
+
+/** Not in the list itself: other threads that read it would have to fetch it anew each time. */
+function countUse(list: usize): void {
+  const counter = load<usize>(list)
+  store<u32>(counter, load<u32>(counter) + 1)
 }
 
 /** Counts one more state in which these of 32 actions are enabled. Neighbours have the same sets: `enabledSets` keeps some with their counts. */

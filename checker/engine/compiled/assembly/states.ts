@@ -49,11 +49,8 @@ export function fetch(from: usize, to: usize, step: usize): u32 {
   return touched
 }
 
-/**
- * The number of the state at an address, which has this hash, if it is one of the first `count`, or -1. May be asked while another thread stores states:
- * whatever the index then says, these states stay as they are.
- */
-function numberIn(state: usize, hash: u32, count: u32): i32 {
+/** The number of the state at an address, which has this hash, or -1. */
+function numberIn(state: usize, hash: u32): i32 {
   const w0 = load<u32>(state)
   const w1 = load<u32>(state, 4)
   const w2 = thirdOf(state)
@@ -64,7 +61,7 @@ function numberIn(state: usize, hash: u32, count: u32): i32 {
     const entry = load<u32>(index + 4 * at)
     if (entry === 0) return -1
     const id = (entry & mask) - 1
-    if (((entry ^ hash) & ~mask) === 0 && id < count && isAt(states + <usize>id * STATE, w0, w1, w2, w3)) return id
+    if (((entry ^ hash) & ~mask) === 0 && isAt(states + <usize>id * STATE, w0, w1, w2, w3)) return id
     at = (at + 1) & mask
   }
 }
@@ -117,19 +114,39 @@ function isEntered(state: usize, hash: u32, isKept: bool): bool {
 export function numberOf(state: usize): i32 {
   const hash = hashAt(state)
   if (KEPT) return isEntered(state, hash, false) ? 0 : -1
-  return numberIn(state, hash, size)
+  return numberIn(state, hash)
 }
 
-/** Enters all states into an index of another length. */
-export function reindex(mask: u32): void {
-  memory.fill(index, 0, 4 * (<usize>mask + 1))
-  indexMask = mask
-  for (let id: u32 = 0; id < size; id++) {
-    const hash = hashAt(states + <usize>id * STATE)
-    let at = hash & mask
-    while (load<u32>(index + 4 * at) !== 0) at = (at + 1) & mask
-    store<u32>(index + 4 * at, (hash & ~mask) | (id + 1))
+/** Empties some entries of the index. */
+export function clearIndex(from: u32, to: u32): void {
+  memory.fill(index + 4 * <usize>from, 0, 4 * <usize>(to - from))
+}
+
+/** Enters some states into the index, which does not have them. Other threads may enter others meanwhile. */
+export function indexStates(from: u32, to: u32): u32 {
+  const table = index
+  const all = states
+  const mask = indexMask
+  let touched: u32 = 0
+  for (let id = from; id < to; ) {
+    const end = min(to, id + 64)
+    // An atomic change waits for its entry, so these are fetched together before.
+    if (SHARED) for (let one = id; one < end; one++) touched ^= load<u32>(table + 4 * (hashAt(all + <usize>one * STATE) & mask))
+    for (; id < end; id++) {
+      const hash = hashAt(all + <usize>id * STATE)
+      let at = hash & mask
+      while (!claim(table + 4 * at, (hash & ~mask) | (id + 1))) at = (at + 1) & mask
+    }
   }
+  return touched
+}
+
+/** Writes an entry if its place is free. */
+function claim(place: usize, entry: u32): bool {
+  if (load<u32>(place) !== 0) return false
+  if (SHARED) return atomic.cmpxchg<u32>(place, 0, entry) === 0
+  store<u32>(place, entry)
+  return true
 }
 
 /** Makes some states known, which are kept elsewhere. */
@@ -149,9 +166,4 @@ export function setStates(all: usize, table: usize, mask: u32): void {
   states = all
   index = table
   indexMask = mask
-}
-
-/** Whether the state at an address, which has this hash, is one of the first `count`. */
-export function isKnown(state: usize, hash: u32, count: u32): bool {
-  return numberIn(state, hash, count) >= 0
 }
