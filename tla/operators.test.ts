@@ -78,6 +78,20 @@ describe('states are found', () => {
       "x' \\in 0..5 /\\ Even' /\\ (Even /\\ Even)'",
       3,
     ],
+    [
+      'behind guards that end by a disjunction',
+      "RECURSIVE Not(_, _)\nNot(v, s) == s = <<>> \\/ (~(v = Head(s)) /\\ Not(v, Tail(s)))\nRECURSIVE Up(_)\nUp(n) == n = 0 \\/ (x' = 3 /\\ Up(n - 1))",
+      'x \\in 0..2 /\\ Not(x, <<1, 2>>)',
+      "x' \\in 0..4 /\\ Not(x', <<1>>) /\\ Up(2)",
+      2,
+    ],
+    [
+      'behind a guard that uses an argument twice in each of many calls',
+      "RECURSIVE Most(_, _)\nMost(n, a) == IF n = 0 THEN a ELSE Most(n - 1, IF a > x' THEN a ELSE a + x' - x')",
+      'x = 0',
+      "x' = (x + 1) % 3 /\\ Most(60, 0) = 0",
+      3,
+    ],
     ['by an action that is an argument', "To(i) == x' = i\nDo(Op(_)) == Op(1)", 'x = 0', 'Do(To)', 2],
   ])('%s', (_, definitions, init, next, distinct) => {
     const model = specification(`VARIABLE x\n${definitions}\nInit == ${init}\nNext == ${next}`, 'INIT Init NEXT Next CHECK_DEADLOCK FALSE')

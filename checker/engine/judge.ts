@@ -42,6 +42,14 @@ interface Group {
 }
 
 /** A leaf is twice the place of its verdict, plus 1 if that has findings: most verdicts then need no look. */
+function leafOf(place: number, { findings }: StateVerdict): number {
+  return 2 * place + Math.sign(findings.length)
+}
+
+function placeOf(leaf: number): number {
+  return leaf >> 1
+}
+
 function isClean(leaf: number): boolean {
   return (leaf & 1) === 0
 }
@@ -132,13 +140,13 @@ export class Judge {
 
   #verdictOf(group: Group, leaf: number, state: Int32Array): StateVerdict {
     const { parts, known, useful, verdicts } = group
-    if (leaf >= 0) return verdicts[leaf >> 1] as StateVerdict
+    if (leaf >= 0) return verdicts[placeOf(leaf)] as StateVerdict
     if (!useful.on) return this.#evaluate(parts, state)
     useful.miss(useful.lookups)
     group.together.miss(useful.lookups)
     const verdict = this.#evaluate(parts, state)
     this.#representatives.add(verdict.reads)
-    known.record(verdict.reads, this.#representatives.of(state), 2 * (verdicts.push(verdict) - 1) + Math.sign(verdict.findings.length))
+    known.record(verdict.reads, this.#representatives.of(state), leafOf(verdicts.push(verdict) - 1, verdict))
     if (!group.together.on) this.#divide(group)
     return verdict
   }

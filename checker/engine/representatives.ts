@@ -52,7 +52,7 @@ export class Representatives {
     return this.#slots.reduce((sum, { known }) => sum + known.byteLength, this.#trie.bytes)
   }
 
-  /** A state for which every verdict so far holds iff it holds for this one; valid until the next call. */
+  /** A state for which every verdict so far holds iff it holds for this one; valid until the next call. Now and then, it chooses representatives. */
   of(state: Int32Array): Int32Array {
     if (this.#slots.length === 0 && ++this.#states >= this.#due) this.#review()
     if (this.#slots.length === 0) return state

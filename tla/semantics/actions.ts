@@ -3,16 +3,16 @@ import type { ExceptUpdate, Expression } from '../syntax/tree.ts'
 import { elementsOf, equal, isIn, isInfinite, listed } from '../values/operators.ts'
 import type { TlaValue } from '../values/value.ts'
 import { bind, conditionOf } from './binders.ts'
-import { enter, isAboutSteps, readsVariables } from './calls.ts'
+import { enter } from './calls.ts'
 import { singles } from './candidates.ts'
-import { failure, type Go, placed } from './code.ts'
+import { failure, type Go, placed, ReadTooEarly } from './code.ts'
 import type { Compiler } from './expressions.ts'
 import { updateOf } from './functions.ts'
 import { newLocals } from './locals.ts'
 import { type Patch, type SetPatch, same, type TlaMachine } from './machine.ts'
 import { partAt, type VariablePart } from './parts.ts'
-import { unrolled } from './recursion.ts'
-import { type Binding, lateLocals, type Mode, type Scope } from './scope.ts'
+import { isUnrolling, unrolled } from './recursion.ts'
+import { type Binding, lateLocals, type Mode, type Operator, type Scope } from './scope.ts'
 import { composition } from './standard.ts'
 
 /** What tells the ways apart: the elements that were chosen on the way. */
@@ -170,20 +170,40 @@ export class Actions {
     }
     const { binding } = this.#compiler.resolve(e, scope)
     if (binding === composition) return this.#compose(left as Expression, right as Expression, scope, then)
-    if (binding.kind === 'operator') {
-      const entered = (): Go => {
-        const { scope: inner, fresh } = enter(this.#compiler, binding, e.args, scope, e.place)
-        return this.#fresh(fresh, this.search(binding.body, inner, mode, then))
-      }
-      if (!binding.isRecursive) return entered()
-      const test = this.#test(e, scope, mode, then)
-      const mayAssign = mode === 'now' ? isAboutSteps(this.#compiler, binding, e, scope) : readsVariables(binding, mode)
-      return mayAssign ? placed(e.place, unrolled(this.#compiler, binding, entered)) : test
-    }
+    if (binding.kind === 'operator')
+      return binding.isRecursive ? this.#recursive(binding, e, scope, mode, then) : this.#call(binding, e, scope, mode, then)
     // An argument or a definition of LET can say what a variable begins with.
     if (binding.kind === 'expression' || (binding.kind === 'late' && mode === 'next'))
       return this.search(binding.body, binding.scope, mode, then)
     return this.#test(e, scope, mode, then)
+  }
+
+  #call(operator: Operator, { args, place }: Extract<Expression, { kind: 'name' }>, scope: Scope, mode: Mode, then: Go): Go {
+    const { scope: inner, fresh } = enter(this.#compiler, operator, args, scope, place)
+    return this.#fresh(fresh, this.search(operator.body, inner, mode, then))
+  }
+
+  /** It is a test as long as all that it reads has a value: a search would go on behind the `\/` that ends the recursion. */
+  #recursive(operator: Operator, e: Extract<Expression, { kind: 'name' }>, scope: Scope, mode: Mode, then: Go): Go {
+    const { code, run: test } = this.#compiler.test(e, scope, mode)
+    const isInner = isUnrolling()
+    if (!isInner && code.level < 2) return () => test() && then()
+    const [{ count }, assigned] = [this.choices, this.#assignments]
+    const call = unrolled(this.#compiler, operator, () => this.#call(operator, e, scope, mode, then))
+    if (!isInner && this.#assignments === assigned) {
+      this.choices.count = count
+      return () => test() && then()
+    }
+    const search = placed(e.place, call)
+    return () => {
+      try {
+        if (!test()) return false
+      } catch (error) {
+        if (error instanceof ReadTooEarly) return search()
+        throw error
+      }
+      return then()
+    }
   }
 
   /** One step and then another, as one. */

@@ -5,7 +5,7 @@ import { keyOf, type Operand, type TlaValue } from '../values/value.ts'
 import { combined, constant, failure, none, oncePerState, placed } from './code.ts'
 import type { Compiler } from './expressions.ts'
 import { newLocals } from './locals.ts'
-import { speaksOfNext, unrolled } from './recursion.ts'
+import { primesArguments, unrolled } from './recursion.ts'
 import {
   type Binding,
   type Callable,
@@ -128,8 +128,10 @@ export function callOperator(
   scope: Scope,
   mode: Mode,
 ): Code {
-  if (operator.isRecursive)
-    return (isAboutSteps(compiler, operator, e, scope) ? callUnrolled : callRecursive)(compiler, operator, e, scope, mode)
+  if (operator.isRecursive) {
+    if (primesArguments(compiler, operator) === null) return callLater(compiler, operator, e, scope, mode)
+    return (needsExpressions(compiler, operator, e, scope) ? callUnrolled : callRecursive)(compiler, operator, e, scope, mode)
+  }
   const from = compiler.machine.slots
   if (operator.parameters.length === 0 && e.args.length === 0) {
     const known = operator.known.get(mode)
@@ -171,7 +173,7 @@ function lookupOf(compiler: Compiler, operator: Operator): ((values: readonly Tl
   const first = compiler.machine.slots
   const assigns = operator.parameters.map(({ name }) => newLocals(compiler, name, names))
   const code = compiler.code(operator.body, operator.scope.with(names), 'now')
-  if (code.level > 0 || code.from < first || speaksOfNext(compiler, operator)) return null
+  if (code.level > 0 || code.from < first || primesArguments(compiler, operator) !== false) return null
   const answers = new Map<TlaValue, Operand>()
   const lookup = (values: readonly TlaValue[]): Operand => {
     const [only] = values
@@ -188,29 +190,40 @@ function lookupOf(compiler: Compiler, operator: Operator): ((values: readonly Tl
   return lookup
 }
 
-/** Whether the values of its arguments are not enough for a call of a recursive operator. */
-export function isAboutSteps(
-  compiler: Compiler,
-  operator: Operator,
-  { args }: Extract<Expression, { kind: 'name' }>,
-  scope: Scope,
-): boolean {
-  const given = args.flatMap((arg, i) => ((operator.parameters[i]?.arity ?? 0) > 0 ? [operatorIn(compiler, arg, scope)] : []))
-  return [operator, ...given].some((one) => one.kind === 'operator' && speaksOfNext(compiler, one))
+/** Whether the values of its arguments are not enough for a call of a recursive operator. Constants are the same when they are primed. */
+function needsExpressions(compiler: Compiler, operator: Operator, { args }: Extract<Expression, { kind: 'name' }>, scope: Scope): boolean {
+  return args.some((arg, i) => {
+    if ((operator.parameters[i]?.arity ?? 0) === 0) return primesArguments(compiler, operator) && compiler.code(arg, scope, 'now').level > 0
+    const given = operatorIn(compiler, arg, scope)
+    return given.kind === 'operator' && primesArguments(compiler, given) !== false
+  })
+}
+
+/** A call of which it is not known yet how to make it. It runs only as part of a definition that was compiled on the way, and kept. */
+function callLater(compiler: Compiler, operator: Operator, e: Extract<Expression, { kind: 'name' }>, scope: Scope, mode: Mode): Code {
+  const { level } = combined(
+    e.args.map((arg, i) =>
+      operator.parameters[i]?.arity ? callableFor(compiler, arg, scope, mode).code : compiler.code(arg, scope, mode),
+    ),
+  )
+  let code: Code | undefined
+  const run = (): Operand => {
+    code ??= callOperator(compiler, operator, e, scope, mode)
+    return code.run()
+  }
+  return { run, level: level === 2 ? 2 : 1, from: 0 }
 }
 
 function callUnrolled(compiler: Compiler, operator: Operator, e: Extract<Expression, { kind: 'name' }>, scope: Scope, mode: Mode): Code {
+  // The body may be compiled later, and `primesArguments` has to learn now that what the caller passes on is primed.
+  for (const [i, arg] of e.args.entries())
+    if (operator.parameters[i]?.arity === 0 && compiler.code(arg, scope, 'now').level === 1) compiler.code(arg, scope, 'next')
   const run = unrolled(compiler, operator, () => {
     const { scope: inner, fresh } = enter(compiler, operator, e.args, scope, e.place)
     return withOwnLocals(compiler, compiler.code(operator.body, inner, mode), fresh, 0).run
   })
   // What is not compiled yet may read anything.
   return { run: placed(e.place, run), level: 2, from: 0 }
-}
-
-/** Whether a recursive operator reads variables itself, beside its arguments. */
-export function readsVariables(operator: Operator, mode: Mode): boolean {
-  return (frames.get(operator)?.get(mode)?.code?.level ?? 0) > 0
 }
 
 /** Operators that use themselves keep their locals per call. */

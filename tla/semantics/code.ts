@@ -2,7 +2,7 @@
 import { UserError } from '../../core/errors.ts'
 import { placeText } from '../syntax/tokens.ts'
 import type { SourcePlace } from '../syntax/tree.ts'
-import { AssertProblem, type Operand, TlaProblem } from '../values/value.ts'
+import { AssertProblem, NoValueYet, type Operand, TlaProblem } from '../values/value.ts'
 import type { Code } from './scope.ts'
 
 /** Runs what follows for each choice; `true`: enough has been found. */
@@ -62,9 +62,13 @@ export class TemporalUse extends UserError {
 /** An `Assert` that is false, with its place. */
 export class FailedAssert extends UserError {}
 
+/** A variable that is read before it has a value, with the place. */
+export class ReadTooEarly extends UserError {}
+
 /** The first place that knows of a problem is the nearest. */
 export function located(error: unknown, place: SourcePlace): unknown {
   if (error instanceof AssertProblem) return new FailedAssert('bad-model', `${placeText(place)}: ${error.message}`)
+  if (error instanceof NoValueYet) return new ReadTooEarly('bad-model', `${placeText(place)}: ${error.message}`)
   if (error instanceof RangeError && error.message.includes('call stack'))
     return failure(place, 'the recursion here is too deep; see that it comes to an end')
   return error instanceof TlaProblem ? failure(place, error.message) : error

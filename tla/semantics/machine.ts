@@ -1,6 +1,6 @@
 /** What expressions read while they run: locals, the state, and what is known of the next one. */
 import { isIn } from '../values/operators.ts'
-import { FunctionValue, type ListedSet, type Operand, setOf, TlaProblem, type TlaValue, textOf } from '../values/value.ts'
+import { FunctionValue, type ListedSet, NoValueYet, type Operand, setOf, TlaProblem, type TlaValue, textOf } from '../values/value.ts'
 import { type Changes, type VariablePart, withChanges } from './parts.ts'
 import type { Callable, Mode } from './scope.ts'
 
@@ -156,7 +156,7 @@ export class TlaMachine {
   nextOf(variable: number): TlaValue {
     if (this.after !== null) return this.after.whole(variable)
     const next = this.changeOf(variable)
-    if (next === undefined) throw new TlaProblem(`${this.names[variable]}' is read before it has a value`)
+    if (next === undefined) throw new NoValueYet(`${this.names[variable]}' is read before it has a value`)
     if (next === same) return this.now(variable)
     if ('value' in next) return next.value
     if ('added' in next) {

@@ -85,7 +85,7 @@ const changedBy = (bag: Operand, element: Operand, more: number): TlaValue => ad
 const within = (a: Operand, b: Operand): boolean => elementsOf(a).every((element) => isIn(element, b))
 
 export function unionOf(sets: readonly Operand[]): Operand {
-  return sets.some(isInfinite) ? sets.reduce(united) : setOf(sets.flatMap(elementsOf))
+  return sets.some(isInfinite) ? sets.reduce(united) : setOf([...new Set(sets)].flatMap(elementsOf))
 }
 
 const operators: Readonly<Record<string, (...args: never[]) => Operand>> = {

@@ -4,6 +4,8 @@
 export class TlaProblem extends Error {}
 /** The same, of an `Assert` that is false. */
 export class AssertProblem extends TlaProblem {}
+/** And of a variable that is still to get its next value. */
+export class NoValueYet extends TlaProblem {}
 
 /** A value that equals itself only: `r1` in a configuration. */
 export class ModelValue {
