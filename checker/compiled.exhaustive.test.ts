@@ -7,7 +7,7 @@
 import { readFileSync } from 'node:fs'
 import fc from 'fast-check'
 import omit from 'lodash/omit.js'
-import { afterEach, describe, expect, it } from 'vitest'
+import { afterEach, describe, expect, it, vi } from 'vitest'
 import { isUserError } from '../core/errors.ts'
 import { effort, isThorough } from '../core/testing/effort.ts'
 import { check } from './check.ts'
@@ -50,11 +50,14 @@ const settings = [
   // Too little memory for what there is to know, and in the end for the states.
   { ...always, roundStates: 7, hasSleepSets: true, memory: [2 ** 20, 2 ** 20 + 2 ** 17, 2 ** 20 + 2 ** 18] },
   { ...always, from: 20, roundStates: 7, hasSleepSets: true },
+  // Sleep sets that are dropped again and again.
+  { ...always, roundStates: 7, hasSleepSets: true, sleepBytesMin: 64 },
   // States that stay in a journal.
   { ...always, roundStates: 3, hasSleepSets: true, windowStates: 1, isLeft: true },
   // In one memory, and in many.
   { ...always, roundStates: 3, hasSleepSets: true, windowStates: 1, isLeft: true, partBuckets: 2 ** 12 },
   { ...together, workers: 2, roundStates: 3, hasSleepSets: true },
+  { ...together, workers: 2, roundStates: 3, hasSleepSets: true, sleepBytesMin: 64 },
   { ...together, workers: 3, roundStates: 7, hasSleepSets: false },
   { ...together, workers: 3, roundStates: 1, hasSleepSets: true, memory: [2 ** 20, 2 ** 20 + 2 ** 17, 2 ** 20 + 2 ** 18] },
 ]
@@ -79,12 +82,6 @@ describe('the compiled loop', () => {
       }),
       { numRuns: effort(30) },
     )
-  })
-
-  it('gives the states back where its memory ends', () => {
-    const small = { ...always, from: 20, memory: [2 ** 20] }
-    expect(explored(wideModel, small, 3000)).toEqual({ ...explored(wideModel, inJavaScript, 3000), isCompiled: false })
-    expect(explored(wideModel, always, 3000).isCompiled).toBe(true)
   })
 
   it.each(settings)('numbers states and their parents alike: $from, $roundStates, $hasSleepSets, $workers, $isLeft', (setting) => {
@@ -138,14 +135,55 @@ const counters = defineModel({
   properties: (on) => ({ low: on.always('no counter is above 5', (s) => s.count.every((count) => count <= 5)) }),
 })
 
-it.each([1, 2, 3])('explores counters alike with %i workers', (workers) => {
-  const found = explored(counters, { ...together, workers }, 100_000)
+const mebibyte = 2 ** 20
+
+it.each([
+  ['one worker', always, true],
+  ['two workers', { ...together, workers: 2 }, true],
+  ['three workers', { ...together, workers: 3 }, true],
+  ['sleep sets that are dropped', { ...together, workers: 2, sleepBytesMin: 64 }, true],
+  ['a memory that grows', { ...together, workers: 2, memory: [mebibyte, 1.5 * mebibyte, 4 * mebibyte] }, true],
+  ['a memory that ends, and gives the states back', { ...always, memory: [mebibyte, 1.25 * mebibyte] }, false],
+])('explores counters alike with %s', (_, setting, isCompiled) => {
+  const found = explored(counters, setting, 100_000)
   const expected = explored(counters, inJavaScript, 100_000)
-  expect(found.isCompiled).toBe(true)
+  expect(found.isCompiled).toBe(isCompiled)
   expect(found.parents.length).toBeGreaterThan(50_000)
   // Compared as text: telling so many arrays apart takes long.
   expect(JSON.stringify(found.parents) === JSON.stringify(expected.parents)).toBe(true)
   expect(JSON.stringify(found.states) === JSON.stringify(expected.states)).toBe(true)
+})
+
+it('keeps a state of two words in at most 24 bytes, whenever the index has just grown', () => {
+  const switches = defineModel({
+    name: 'switches',
+    about: 'Switches that go on in any order, so that most states wait to be expanded, with their sleep sets',
+    state: () => ({ isOn: cells(22, false) }),
+    actions: (on) => ({
+      turn: on.action({
+        each: ids(22),
+        when: (s, i) => !s.isOn[i],
+        then: (s, i) => {
+          s.isOn[i] = true
+        },
+      }),
+    }),
+    properties: (on) => ({ any: on.always('any state will do', () => true) }),
+  })
+  // Every size at which the index has grown, in a first search.
+  const sizes: number[] = []
+  const { makeRoom } = CompiledStates.prototype
+  const spy = vi.spyOn(CompiledStates.prototype, 'makeRoom').mockImplementation(function (this: CompiledStates, count) {
+    const before = this.bytes
+    const hasRoom = makeRoom.call(this, count)
+    if (this.bytes > before && this.size > 750_000) sizes.push(this.size)
+    spy.mockClear()
+    return hasRoom
+  })
+  check(switches, { maxStates: 4_000_000, workers: 1 })
+  spy.mockRestore()
+  expect(sizes.length).toBeGreaterThan(2)
+  for (const maxStates of sizes) expect(check(switches, { maxStates, workers: 1 }).bytesPerState).toBeLessThanOrEqual(24)
 })
 
 interface Explored {

@@ -98,7 +98,6 @@ export function* bfs(search: Search): SearchRun {
         if (limit === null && recorder?.isDue) save()
         levels.push(size - levelEnd)
         levelEnd = size
-        compiled?.nextLevel()
       }
       const depth = levels.length
       if (depth > limits.maxDepth) limit = 'depth'

@@ -175,7 +175,7 @@ export class PerState {
 }
 
 const nowhere = new Int32Array(0)
-const pieceBits = 16
+const pieceBits = 14
 const pieceLength = 1 << pieceBits
 
 /** Tells when to come up for air: at most every `sliceMs`, asking the clock only once in a while. */

@@ -11,9 +11,10 @@ import { CompiledStates, LoopStates } from './compiled-states.ts'
 import { Helpers, roundsEach } from './helpers.ts'
 import { type KeptOptions, KeptStates, type StateStore } from './kept-states.ts'
 import { Knowledge, type StateCheck } from './knowledge.ts'
-import { type Places, roundBytes } from './memory.ts'
+import { roundBytes } from './memory.ts'
 import type { EngineQuestions } from './module.ts'
 import { Pace } from './pace.ts'
+import { SleepSets } from './sleep-sets.ts'
 import { tuning } from './tuning.ts'
 
 export interface CompiledCheck extends StateCheck {
@@ -40,15 +41,13 @@ export class CompiledSearch {
   #states: States
   #knowledge: Knowledge | null = null
   #helpers: Helpers | null = null
-  #places: Places | null = null
+  #sleep: SleepSets | null = null
   /** Whether a property was violated or witnessed in this run. */
   #hasFound = false
   readonly #pace = new Pace()
   #isTogether = true
   /** Whether sleep sets are the bits of one number. */
   #hasSets = false
-  /** Which of the two places has the sleep sets of the level that is expanded. */
-  #level = 0
 
   private constructor(check: CompiledCheck) {
     this.#check = check
@@ -74,7 +73,8 @@ export class CompiledSearch {
     const options = {
       questions: search.#questions(),
       reserve,
-      growing: () => search.#forget(),
+      forget: () => search.#forget(),
+      pause: () => search.#helpers?.close(),
       indexTogether: (states: CompiledStates) => search.#indexTogether(states),
       roundCount: check.workers > 1 ? roundsEach * check.workers : 0,
     }
@@ -97,16 +97,6 @@ export class CompiledSearch {
     return this.#helpers === null ? 1 : this.#check.workers
   }
 
-  /** Begins with the states of the next level. */
-  nextLevel(): void {
-    this.#level = 1 - this.#level
-    const states = this.#states
-    if (!(states instanceof LoopStates) || this.#places !== states.memory.places) return
-    const used = (states.module.asleepNext.value >>> 0) - (states.memory.places.sleep[this.#level] as number)
-    states.sleepBytes = Math.max(states.sleepBytes, used)
-    this.#placeSleep(states)
-  }
-
   /**
    * Expands states from `head` on, at most until `end`, which is the end of a level. Ends early where there are as many states as `sizeMax`, where
    * something was found, and where the engine in JavaScript must expand the next state.
@@ -121,6 +111,7 @@ export class CompiledSearch {
     const how = this.#helpersFor(states) === null ? 'alone' : 'together'
     const to = Math.min(end, head + sliceStates[how])
     this.#hasFound = false
+    this.#sleepOf(states).tidy()
     let next = head
     while (next < to) {
       if (!states.makeRoom(candidatesMax)) {
@@ -128,7 +119,7 @@ export class CompiledSearch {
         break
       }
       this.#ready()
-      this.#keepSleep(states)
+      this.#sleepOf(states).allow()
       const first = states.size
       const helpers = this.#helpersFor(states)
       const end = Math.min(states.reach(next, to), next + tuning.roundStates)
@@ -144,6 +135,7 @@ export class CompiledSearch {
       if (this.#hasFound || done < expanded || states.size >= sizeMax) break
     }
     this.#helpers?.close()
+    this.#sleep?.measure()
     this.#count(states)
     if (this.#helpers !== null && next - head >= stretchMin) this.#pace.took(how, next - head, performance.now() - started)
     return next - head
@@ -154,7 +146,7 @@ export class CompiledSearch {
     const { table } = this.#check.space
     if (table instanceof KeptStates) table.makeRoom()
     if (this.#states !== table || !(table instanceof LoopStates)) return
-    this.#keepSleep(table)
+    this.#sleepOf(table).allow()
     table.module.skip(state, found)
   }
 
@@ -182,7 +174,7 @@ export class CompiledSearch {
       this.#placeRound(table)
       this.#knowledge = new Knowledge(table, this.#check)
       // Sleep sets are written in another way.
-      if (this.#knowledge.hasSets !== this.#hasSets) this.#places = null
+      if (this.#knowledge.hasSets !== this.#hasSets) this.#sleep = null
       this.#hasSets = this.#knowledge.hasSets
     }
     return table
@@ -212,11 +204,9 @@ export class CompiledSearch {
   }
 
   /** Where the memory has grown, the states that are known by now have lost their sleep sets. */
-  #keepSleep(states: LoopStates): void {
-    if (this.#places === states.memory.places) return
-    this.#places = states.memory.places
-    states.module.sleepFrom.value = tuning.hasSleepSets ? states.size : -1
-    this.#placeSleep(states)
+  #sleepOf(states: LoopStates): SleepSets {
+    if (!this.#sleep?.isFor(states)) this.#sleep = new SleepSets(states)
+    return this.#sleep
   }
 
   #count({ module }: LoopStates): void {
@@ -245,16 +235,6 @@ export class CompiledSearch {
     module.stepsEnd.value = module.lists.value
     module.listsEnd.value = module.parents.value
     invariant(half > 0, 'a round fits its place')
-  }
-
-  #placeSleep({ module, memory, size }: LoopStates): void {
-    const { sleep, sleepBytes } = memory.places
-    const next = sleep[1 - this.#level] as number
-    module.asleep.value = sleep[this.#level] as number
-    module.asleepNext.value = next
-    module.asleepEnd.value = next + sleepBytes
-    // They had no room, and begin again.
-    if (module.sleepFrom.value === -1 && tuning.hasSleepSets) module.sleepFrom.value = size
   }
 
   #questions(): EngineQuestions {

@@ -1,16 +1,25 @@
 /** The states of a search in the memory of its compiled loop: packed words by number, and an index of numbers by hash. */
+import { clamp } from '../../../core/collections.ts'
 import type { StateLayout } from '../layout.ts'
 import { type States, StateTable } from '../state-table.ts'
 import { type CompiledMemory, capacity, type IndexedPlaces, loadMax, memoryFor, type Places } from './memory.ts'
 import { type EngineQuestions, type Exports, instantiate, moduleFor, webAssembly } from './module.ts'
 
 const smallestIndex = 2 ** 12
+/** What index and sleep sets may take together, for each word of each state. With its parent, a state of two words stays below 24 bytes. */
+const bytesPerWord = 5.75
+/** The index grows by as much as that allows, within these factors. */
+const growth = { least: 1.25, most: 2 }
+/** It leaves room for sleep sets to grow by this factor. */
+const sleepToCome = 1.4
 
 export interface CompiledOptions {
   readonly questions: EngineQuestions
   readonly reserve: (bytes: number) => void
-  /** Is told before the memory grows: what is known of the model may then be overwritten. */
-  readonly growing: () => void
+  /** Is told when what is known of the model is no longer to be used: the memory grows, or states are packed in another way. */
+  readonly forget: () => void
+  /** Waits until no other thread reads the states. */
+  readonly pause: () => void
   /** Indexes the states anew with other threads. Returns whether there are any for this. */
   readonly indexTogether: (states: CompiledStates) => boolean
   /** How many rounds other threads work in, if any do. */
@@ -19,10 +28,10 @@ export interface CompiledOptions {
 
 /** The states of a search that the compiled loop takes part in. */
 export abstract class LoopStates<P extends Places = Places, E extends Exports = Exports> implements States {
-  readonly layout: StateLayout
+  layout: StateLayout
   readonly memory: CompiledMemory<P>
   readonly module: E
-  /** Of the largest level so far. */
+  /** The most that sleep sets have taken so far. */
   sleepBytes = 0
 
   constructor(layout: StateLayout, memory: CompiledMemory<P>, module: E) {
@@ -32,6 +41,10 @@ export abstract class LoopStates<P extends Places = Places, E extends Exports = 
   }
 
   abstract readonly bytes: number
+  /** What sleep sets may take by now. */
+  abstract readonly sleepBytesMax: number
+  /** The address of one of the states. */
+  abstract readonly anyState: number
   abstract get(id: number, words: Int32Array): void
   abstract copy(from: number, to: Int32Array): void
   abstract widen(): States
@@ -73,12 +86,16 @@ export abstract class LoopStates<P extends Places = Places, E extends Exports = 
 export class CompiledStates extends LoopStates<IndexedPlaces> {
   readonly #options: CompiledOptions
   #room = 0
-  #indexed = smallestIndex
+  #entries = 0
+  /** Where the states begin. */
+  #first: number
 
   private constructor(layout: StateLayout, memory: CompiledMemory<IndexedPlaces>, module: Exports, options: CompiledOptions) {
     super(layout, memory, module)
     this.#options = options
-    this.#place()
+    this.#first = memory.places.index
+    module.index.value = memory.places.index
+    module.scratch.value = memory.places.round
   }
 
   /** The same states under the same numbers; `null` where they cannot be kept like this. */
@@ -94,13 +111,25 @@ export class CompiledStates extends LoopStates<IndexedPlaces> {
       if (error instanceof RangeError) return null
       throw error
     }
+    made.makeRoom(states.size)
     copyStates(states, made)
     return made
   }
 
-  /** With the sleep sets of two levels. */
   get bytes(): number {
-    return 4 * (this.#indexed + this.layout.words * this.size) + 2 * this.sleepBytes
+    return 4 * (this.#entries + this.layout.words * this.size) + this.sleepBytes
+  }
+
+  get sleepBytesMax(): number {
+    return this.#allowance - 4 * this.#entries
+  }
+
+  get #allowance(): number {
+    return Math.floor(bytesPerWord * this.layout.words * this.size)
+  }
+
+  get anyState(): number {
+    return this.#first
   }
 
   override put(words: Int32Array): number {
@@ -110,19 +139,31 @@ export class CompiledStates extends LoopStates<IndexedPlaces> {
   }
 
   get(id: number, words: Int32Array): void {
-    const from = (this.memory.places.states >>> 2) + id * words.length
+    const from = (this.#first >>> 2) + id * words.length
     const { words: all } = this.memory
     for (let i = 0; i < words.length; i++) words[i] = all[from + i] as number
   }
 
   copy(from: number, to: Int32Array): void {
-    const at = (this.memory.places.states >>> 2) + from * this.layout.words
+    const at = (this.#first >>> 2) + from * this.layout.words
     to.set(this.memory.words.subarray(at, at + to.length))
   }
 
   widen(): States {
     const layout = this.layout.wider()
-    return CompiledStates.of(this, layout, this.#options) ?? this.plain(layout)
+    if (layout.words !== this.layout.words) return CompiledStates.of(this, layout, this.#options) ?? this.plain(layout)
+    this.#options.forget()
+    const values = new Int32Array(layout.wordOf.length)
+    const words = new Int32Array(layout.words)
+    const { words: all } = this.memory
+    for (let left = this.size, at = this.#first >>> 2; left > 0; left--, at += words.length) {
+      this.layout.unpack(all, values, at)
+      layout.pack(values, words)
+      all.set(words, at)
+    }
+    this.layout = layout
+    this.#reindex()
+    return this
   }
 
   plain(layout: StateLayout = this.layout): StateTable {
@@ -135,35 +176,34 @@ export class CompiledStates extends LoopStates<IndexedPlaces> {
     const needed = this.size + count
     if (needed <= this.#room) return true
     while (needed > capacity(this.memory.places)) if (!this.grow()) return false
-    while (needed > loadMax * this.#indexed) this.#indexed *= 2
-    this.#options.reserve(4 * this.#indexed + 4 * this.layout.words * (loadMax * this.#indexed - this.size))
+    const allowed = clamp((this.#allowance - sleepToCome * this.sleepBytes) / 4, growth.least * this.#entries, growth.most * this.#entries)
+    const wanted = Math.max(smallestIndex, allowed, (needed + 1) / loadMax)
+    const entries = Math.min(16 * Math.ceil(wanted / 16), this.memory.places.indexMax)
+    const room = Math.floor(loadMax * entries)
+    this.#options.reserve(4 * (entries - this.#entries) + 4 * this.layout.words * (room - this.size))
+    this.#entries = entries
+    this.#room = room
     this.#reindex()
     return true
   }
 
   grow(): boolean {
-    this.#options.growing()
-    if (!this.memory.grow()) return false
-    this.#place()
-    return true
+    this.#options.forget()
+    return this.memory.grow()
   }
 
-  #place(): void {
-    const { states, index, round } = this.memory.places
-    this.module.states.value = states
-    this.module.index.value = index
-    this.module.scratch.value = round
-    this.#reindex()
-  }
-
+  /** The states move on to make room for the index, so that all memory that was ever touched is in use. */
   #reindex(): void {
-    const { module } = this
-    module.indexMask.value = this.#indexed - 1
-    if (!this.#options.indexTogether(this)) {
-      module.clearIndex(0, this.#indexed)
-      module.indexStates(0, this.size)
-    }
-    this.#room = Math.floor(loadMax * this.#indexed)
+    const { module, memory } = this
+    const first = memory.places.index + 4 * this.#entries
+    this.#options.pause()
+    module.move(first, this.#first, 4 * this.layout.words * this.size)
+    this.#first = first
+    module.states.value = first
+    module.entryCount.value = this.#entries
+    if (this.#options.indexTogether(this)) return
+    module.clearIndex(0, this.#entries)
+    module.indexStates(0, this.size)
   }
 }
 

@@ -36,6 +36,7 @@ interface Reach {
 const nothing: Reach = { from: 0, to: 0, address: 0 }
 
 export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
+  readonly sleepBytesMax: number = Number.POSITIVE_INFINITY
   readonly #options: KeptOptions
   readonly #buckets: Buckets
   #reach = nothing
@@ -75,9 +76,12 @@ export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
     }
   }
 
-  /** With the sleep sets of two levels. */
   get bytes(): number {
-    return this.#buckets.bytes + 2 * this.sleepBytes
+    return this.#buckets.bytes + this.sleepBytes
+  }
+
+  get anyState(): number {
+    return this.memory.places.states
   }
 
   override put(words: Int32Array): number {

@@ -82,7 +82,7 @@ export class Knowledge implements EngineQuestions {
     this.#states = states
     this.#check = check
     this.#values = new Int32Array(machine.slots)
-    this.#unpack(memory.places.states)
+    this.#unpack(states.anyState)
     this.#parts = machine.successors.parts(this.#values)
     this.#partsAt = memory.take(partWords * this.#parts.length)
     for (const [number, part] of this.#parts.entries()) this.#place(part, number)

@@ -1,4 +1,4 @@
-/** The memory of the compiled search: states and their index, what is known of the model, and the sleep sets of two levels. */
+/** The memory of the compiled search: states and their index, what is known of the model, and sleep sets. */
 import type { Memory, WebAssemblyApi } from './module.ts'
 import { tuning } from './tuning.ts'
 
@@ -6,29 +6,30 @@ const page = 2 ** 16
 /** All that WebAssembly can address, but for a page. */
 const largest = 2 ** 32 - page
 
-/** What stands where. Round and states stay in their places when the memory grows. */
+/** What stands where. What is known and the sleep sets move when the memory grows. */
 export interface Places {
   /** What a round works with, see `assembly/search.ts`. */
   readonly round: number
-  readonly states: number
   /** What is known of the model, and where that ends. */
   readonly known: number
   readonly knownEnd: number
-  /** Sleep sets of this level and of the next, and how many bytes each has. */
-  readonly sleep: readonly [number, number]
-  readonly sleepBytes: number
+  /** The sleep sets of the states that wait to be expanded, and where they must end. */
+  readonly sleep: number
+  readonly sleepEnd: number
 }
 
 export interface IndexedPlaces extends Places {
   /** Where other threads expand states, see `assembly/ahead.ts`. */
   readonly rounds: number
-  /** The index of the states, and the most entries that it can have. */
+  /** The index, which the states follow, and the most entries that it can have. */
   readonly index: number
   readonly indexMax: number
 }
 
-/** Where the states themselves are kept elsewhere: `states` has those that are expanded next. */
+/** Where the states themselves are kept elsewhere. */
 export interface KeptPlaces extends Places {
+  /** Those that are expanded next. */
+  readonly states: number
   /** Those that were found last, and how many. */
   readonly found: number
   readonly foundMax: number
@@ -81,7 +82,7 @@ export class CompiledMemory<P extends Places = Places> {
     return this.#known.next - this.#known.start
   }
 
-  /** Index and sleep sets are lost. Returns whether there was a larger memory. */
+  /** Sleep sets are lost. Returns whether there was a larger memory. */
   grow(): boolean {
     const { sizes, placesIn } = this.#division
     const bytes = sizes[this.#step + 1]
@@ -133,27 +134,16 @@ export function memoryFor(api: WebAssemblyApi, wordsPerState: number, states: nu
   const sizes = tuning.memory.map((size) => Math.min(size + others, largest))
   const rounds = round + roundBytes
   const first = rounds + others
-  // An eighth is for what is known of the model, and a sixteenth for the sleep sets of each level.
+  const index = first + (tuning.memory[0] as number) / 8
+  // An eighth is for what is known of the model, and one for sleep sets.
   const placesIn = (bytes: number): IndexedPlaces => {
-    const states = first + (tuning.memory[0] as number) / 8
-    const sleepBytes = (bytes - others) / 16
-    const known = bytes - 2 * sleepBytes - (bytes - others) / 8
-    const perEntry = 4 + loadMax * 4 * wordsPerState
-    const indexMax = 2 ** Math.floor(Math.log2((known - states) / perEntry))
-    return {
-      round,
-      rounds,
-      states,
-      index: known - 4 * indexMax,
-      indexMax,
-      known,
-      knownEnd: bytes - 2 * sleepBytes,
-      sleep: [bytes - 2 * sleepBytes, bytes - sleepBytes],
-      sleepBytes,
-    }
+    const sleep = bytes - (bytes - others) / 8
+    const known = sleep - (bytes - others) / 8
+    const indexMax = 16 * Math.floor((known - index) / (4 + loadMax * 4 * wordsPerState) / 16)
+    return { round, rounds, index, indexMax, known, knownEnd: sleep, sleep, sleepEnd: bytes }
   }
   const step = sizes.findIndex((size) => capacity(placesIn(size)) >= states)
-  const division = { sizes, placesIn, isShared: roundCount > 0, first: [first, first + (tuning.memory[0] as number) / 8] as const }
+  const division = { sizes, placesIn, isShared: roundCount > 0, first: [first, index] as const }
   return new CompiledMemory(api, division, step < 0 ? sizes.length - 1 : step)
 }
 
@@ -168,10 +158,9 @@ export function keptMemory(api: WebAssemblyApi, wordsPerState: number): Compiled
     const found = states + tuning.windowStates * bytesPerState
     const foundMax = tuning.windowStates + moreStates
     const known = found + foundMax * bytesPerState
-    // A third of the rest is for what is known of the model, and one for the sleep sets of each level.
-    const sleepBytes = Math.floor((bytes - known) / 24) * 8
-    const sleep = bytes - 2 * sleepBytes
-    return { round, states, found, foundMax, known, knownEnd: sleep, sleep: [sleep, sleep + sleepBytes], sleepBytes }
+    // A third of the rest is for what is known of the model, and the others for sleep sets.
+    const sleep = known + Math.floor((bytes - known) / 24) * 8
+    return { round, states, found, foundMax, known, knownEnd: sleep, sleep, sleepEnd: bytes }
   }
   return new CompiledMemory(api, { sizes: [tuning.memory.at(-1) as number], placesIn, isShared: false })
 }

@@ -41,6 +41,7 @@ export interface Exports {
   skip(id: number, found: number): void
   add(state: Address): number
   numberOf(state: Address): number
+  move(to: Address, from: Address, bytes: number): void
   clearIndex(from: number, to: number): void
   indexStates(from: number, to: number): void
   countEnabled(): void
@@ -48,7 +49,7 @@ export interface Exports {
   readonly states: Variable
   readonly parents: Variable
   readonly index: Variable
-  readonly indexMask: Variable
+  readonly entryCount: Variable
   readonly parts: Variable
   readonly partsEnd: Variable
   readonly operations: Variable

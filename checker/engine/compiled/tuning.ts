@@ -8,6 +8,7 @@ export const tuning: {
   statesPerList: number
   roundStates: number
   hasSleepSets: boolean
+  sleepBytesMin: number
   isPaced: boolean
   memory: readonly number[]
   windowStates: number
@@ -24,6 +25,8 @@ export const tuning: {
   /** States of a round: few, so that what it works with stays in the processor's caches. */
   roundStates: 256,
   hasSleepSets: true,
+  /** What sleep sets may take however few the states are. */
+  sleepBytesMin: 2 ** 22,
   /** Whether threads that are no help are left out. */
   isPaced: true,
   /** Bytes of memory, step by step. The last is all that WebAssembly can address; what nobody has touched costs nothing. */

@@ -25,7 +25,7 @@ import {
   tell,
   workIn,
 } from './search'
-import { clearIndex, indexMask, indexStates, size } from './states'
+import { clearIndex, entryCount, indexStates, size } from './states'
 
 export * from './search'
 
@@ -81,7 +81,7 @@ export function open(from: u32, to: u32): void {
 
 /** Lets others empty the index, or enter the states into it when it is empty. */
 export function openIndex(isEmpty: bool): void {
-  const to = isEmpty ? size : indexMask + 1
+  const to = isEmpty ? size : entryCount
   begin(isEmpty ? INDEXING : CLEARING, 0, to)
   atomic.store<u32>(LIMIT, current + to / INDEXED + 1)
 }

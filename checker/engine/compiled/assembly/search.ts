@@ -8,7 +8,7 @@
 
 import { applied, find, findParts, published } from './maps'
 import { fourthOf, STATE, thirdOf, writeState } from './packed'
-import { fetch, found, index, indexMask, mixed, put, setStates, size, states } from './states'
+import { entryCount, fetch, found, index, mixed, put, setStates, size, states } from './states'
 
 export * from './states'
 
@@ -57,7 +57,7 @@ export let steps: usize = 0
 export let stepsEnd: usize = 0
 export let lists: usize = 0
 export let listsEnd: usize = 0
-// Sleep sets, in the order of the states: a count, and that many outcomes; or a set.
+// Sleep sets of the states that wait, in their order: a count, and that many outcomes; or a set.
 export let sleepFrom: u32 = 0
 export let asleep: usize = 0
 export let asleepNext: usize = 0
@@ -272,7 +272,7 @@ export function settle(from: u32, count: u32, sizeMax: u32): u32 {
   const before = size
   const all = KEPT ? found : states
   const table = index
-  const mask = indexMask
+  const entries = entryCount
   const verdicts = judged
   fetched = count > 0 ? fetch(candidates, load<usize>(heads + <usize>(count - 1) * HEAD), CANDIDATE) : 0
   for (let i: u32 = 0; i < count; i++, head += HEAD) {
@@ -280,7 +280,7 @@ export function settle(from: u32, count: u32, sizeMax: u32): u32 {
     let isFound = false
     for (const last = load<usize>(head); candidate < last; candidate += CANDIDATE) {
       const id = size
-      if (put(candidate, load<u32>(candidate, STATE), all, table, mask) < id) continue
+      if (put(candidate, load<u32>(candidate, STATE), all, table, entries) < id) continue
       store<u32>(parents + 4 * <usize>(id - before), from + i)
       const state = all + <usize>id * STATE
       if (findParts(verdicts, state) === 0 && askVerdict(state, id) !== 0) isFound = true
@@ -419,7 +419,7 @@ export function skip(id: u32, found: u32): void {
 export function tell(to: usize): void {
   store<usize>(to, states)
   store<usize>(to, index, 4)
-  store<u32>(to, indexMask, 8)
+  store<u32>(to, entryCount, 8)
   store<usize>(to, parts, 12)
   store<usize>(to, partsEnd, 16)
   store<usize>(to, operations, 20)

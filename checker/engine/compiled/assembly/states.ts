@@ -1,6 +1,7 @@
 /**
- * The states by number, and an index by hash. An entry of the index is a number plus 1, and above it what is left of the hash. Where states are kept
- * elsewhere (`KEPT`), there are only those that are expanded next and those that were found last, and `visited.ts` knows the others.
+ * The states by number, and an index by hash. The upper bits of a hash tell the place of its entry. An entry is a number plus 1, and above it the lower bits
+ * of the hash. Where states are kept elsewhere (`KEPT`), there are only those that are expanded next and those that were found last, and `visited.ts`
+ * knows the others.
  */
 
 import { fourthOf, isAt, STATE, thirdOf, writeState } from './packed'
@@ -13,7 +14,8 @@ export let states: usize = 0
 export let found: usize = 0
 export let index: usize = 0
 export let size: u32 = 0
-export let indexMask: u32 = 0
+/** Of the index. */
+export let entryCount: u32 = 0
 
 export function mixed(a: u32, b: u32, c: u32, d: u32): u32 {
   let hash = a * 0x9e3779b1
@@ -32,6 +34,19 @@ export function mixed(a: u32, b: u32, c: u32, d: u32): u32 {
   return hash ^ (hash >>> 16)
 }
 
+function homeOf(hash: u32, entries: u32): u32 {
+  return <u32>((<u64>hash * <u64>entries) >>> 32)
+}
+
+function after(at: u32, entries: u32): u32 {
+  return at + 1 === entries ? 0 : at + 1
+}
+
+/** An entry without its number. What is left of any other entry when this is taken from it is too large to be one. */
+function tagOf(hash: u32, entries: u32): u32 {
+  return hash << (32 - clz(entries))
+}
+
 /** Reads what storing some states will need, all at once, so that the processor fetches it at the same time. Their hashes follow their words. */
 export function fetch(from: usize, to: usize, step: usize): u32 {
   let touched: u32 = 0
@@ -39,12 +54,13 @@ export function fetch(from: usize, to: usize, step: usize): u32 {
     for (let at = from; at < to; at += step) touched ^= fetchPart(spread(load<u32>(at, STATE)))
     return touched
   }
-  const mask = indexMask
-  for (let at = from; at < to; at += step) touched ^= load<u32>(index + 4 * (load<u32>(at, STATE) & mask))
+  const entries = entryCount
+  for (let at = from; at < to; at += step) touched ^= load<u32>(index + 4 * homeOf(load<u32>(at, STATE), entries))
   for (let at = from; at < to; at += step) {
     const hash = load<u32>(at, STATE)
-    const entry = load<u32>(index + 4 * (hash & mask))
-    if (entry !== 0 && ((entry ^ hash) & ~mask) === 0) touched ^= load<u32>(states + <usize>((entry & mask) - 1) * STATE)
+    const entry = load<u32>(index + 4 * homeOf(hash, entries))
+    const id = (entry ^ tagOf(hash, entries)) - 1
+    if (entry !== 0 && id < entries) touched ^= load<u32>(states + <usize>id * STATE)
   }
   return touched
 }
@@ -55,14 +71,15 @@ function numberIn(state: usize, hash: u32): i32 {
   const w1 = load<u32>(state, 4)
   const w2 = thirdOf(state)
   const w3 = fourthOf(state)
-  const mask = indexMask
-  let at = hash & mask
+  const entries = entryCount
+  const tag = tagOf(hash, entries)
+  let at = homeOf(hash, entries)
   while (true) {
     const entry = load<u32>(index + 4 * at)
     if (entry === 0) return -1
-    const id = (entry & mask) - 1
-    if (((entry ^ hash) & ~mask) === 0 && isAt(states + <usize>id * STATE, w0, w1, w2, w3)) return id
-    at = (at + 1) & mask
+    const id = (entry ^ tag) - 1
+    if (id < entries && isAt(states + <usize>id * STATE, w0, w1, w2, w3)) return id
+    at = after(at, entries)
   }
 }
 
@@ -72,7 +89,7 @@ function numberIn(state: usize, hash: u32): i32 {
  *
  * Most of the time is spent here. So it searches by itself instead of by `numberIn`, in copies of the variables that say where things are.
  */
-export function put(state: usize, hash: u32, all: usize, table: usize, mask: u32): u32 {
+export function put(state: usize, hash: u32, all: usize, table: usize, entries: u32): u32 {
   const w0 = load<u32>(state)
   const w1 = load<u32>(state, 4)
   const w2 = thirdOf(state)
@@ -80,17 +97,16 @@ export function put(state: usize, hash: u32, all: usize, table: usize, mask: u32
   if (KEPT) {
     if (enterPart(spread(hash), w1, w2, w3, true)) return 0
   } else {
-    let at = hash & mask
+    const tag = tagOf(hash, entries)
+    let at = homeOf(hash, entries)
     while (true) {
       const entry = load<u32>(table + 4 * at)
       if (entry === 0) break
-      if (((entry ^ hash) & ~mask) === 0) {
-        const id = (entry & mask) - 1
-        if (isAt(all + <usize>id * STATE, w0, w1, w2, w3)) return id
-      }
-      at = (at + 1) & mask
+      const id = (entry ^ tag) - 1
+      if (id < entries && isAt(all + <usize>id * STATE, w0, w1, w2, w3)) return id
+      at = after(at, entries)
     }
-    store<u32>(table + 4 * at, (hash & ~mask) | (size + 1))
+    store<u32>(table + 4 * at, tag | (size + 1))
   }
   const id = size++
   writeState(all + <usize>id * STATE, w0, w1, w2, w3)
@@ -102,7 +118,7 @@ function hashAt(state: usize): u32 {
 }
 
 export function add(state: usize): u32 {
-  return put(state, hashAt(state), KEPT ? found : states, index, indexMask)
+  return put(state, hashAt(state), KEPT ? found : states, index, entryCount)
 }
 
 /** Whether a state that is kept elsewhere is known, which it is from now on if `isKept`. */
@@ -117,6 +133,11 @@ export function numberOf(state: usize): i32 {
   return numberIn(state, hash)
 }
 
+/** Faster than the same in JavaScript, where threads share the memory. */
+export function move(to: usize, from: usize, bytes: usize): void {
+  memory.copy(to, from, bytes)
+}
+
 /** Empties some entries of the index. */
 export function clearIndex(from: u32, to: u32): void {
   memory.fill(index + 4 * <usize>from, 0, 4 * <usize>(to - from))
@@ -126,16 +147,16 @@ export function clearIndex(from: u32, to: u32): void {
 export function indexStates(from: u32, to: u32): u32 {
   const table = index
   const all = states
-  const mask = indexMask
+  const entries = entryCount
   let touched: u32 = 0
   for (let id = from; id < to; ) {
     const end = min(to, id + 64)
     // An atomic change waits for its entry, so these are fetched together before.
-    if (SHARED) for (let one = id; one < end; one++) touched ^= load<u32>(table + 4 * (hashAt(all + <usize>one * STATE) & mask))
+    if (SHARED) for (let one = id; one < end; one++) touched ^= load<u32>(table + 4 * homeOf(hashAt(all + <usize>one * STATE), entries))
     for (; id < end; id++) {
       const hash = hashAt(all + <usize>id * STATE)
-      let at = hash & mask
-      while (!claim(table + 4 * at, (hash & ~mask) | (id + 1))) at = (at + 1) & mask
+      let at = homeOf(hash, entries)
+      while (!claim(table + 4 * at, tagOf(hash, entries) | (id + 1))) at = after(at, entries)
     }
   }
   return touched
@@ -162,8 +183,8 @@ export function enterAll(from: usize, count: u32): u32 {
   return touched
 }
 
-export function setStates(all: usize, table: usize, mask: u32): void {
+export function setStates(all: usize, table: usize, entries: u32): void {
   states = all
   index = table
-  indexMask = mask
+  entryCount = entries
 }

@@ -1,0 +1,61 @@
+/** The room for the sleep sets of the states that wait to be expanded. They are a queue: the loop reads at its front and writes at its end. */
+import type { LoopStates } from './compiled-states.ts'
+import type { Places } from './memory.ts'
+import { tuning } from './tuning.ts'
+
+/** The queue is moved back when what has been read is this share of what has not. */
+const readMax = 1 / 8
+/** Instead of the first state that has a sleep set. */
+const none = -1
+
+export class SleepSets {
+  readonly #states: LoopStates
+  readonly #places: Places
+
+  /** The states that are known by now have none. */
+  constructor(states: LoopStates) {
+    this.#states = states
+    this.#places = states.memory.places
+    this.#begin()
+  }
+
+  /** They are lost where the memory has grown. */
+  isFor(states: LoopStates): boolean {
+    return states === this.#states && states.memory.places === this.#places
+  }
+
+  /** Gives them the room that they may have by now. Where they need more they are dropped, which only costs time. */
+  allow(): void {
+    const { module, sleepBytesMax } = this.#states
+    const { sleep, sleepEnd } = this.#places
+    module.asleepEnd.value = Math.min(sleepEnd, sleep + Math.max(tuning.sleepBytesMin, sleepBytesMax))
+  }
+
+  /** Notes how much they take. */
+  measure(): void {
+    const states = this.#states
+    states.sleepBytes = Math.max(states.sleepBytes, (states.module.asleepNext.value >>> 0) - this.#places.sleep)
+  }
+
+  /** Uses the room again of those that were read or dropped. No other thread may be at work. */
+  tidy(): void {
+    const { module } = this.#states
+    const { sleep } = this.#places
+    const front = module.asleep.value >>> 0
+    const waiting = (module.asleepNext.value >>> 0) - front
+    this.measure()
+    if (module.sleepFrom.value === none) this.#begin()
+    else if (front - sleep > readMax * waiting) {
+      module.move(sleep, front, waiting)
+      module.asleep.value = sleep
+      module.asleepNext.value = sleep + waiting
+    }
+  }
+
+  #begin(): void {
+    const { module, size } = this.#states
+    module.sleepFrom.value = tuning.hasSleepSets ? size : none
+    module.asleep.value = this.#places.sleep
+    module.asleepNext.value = this.#places.sleep
+  }
+}
