@@ -1,6 +1,6 @@
 /**
  * `npm run bench`: how fast, how large, and how much faster than the reference explorer (plain objects in a Map), all in
- * one run on this machine, speed compared by processor time; then what monitors of clients save, and how fast recorded
+ * one run on this machine, speed compared by processor time; then what threads gain, what monitors of clients save, and how fast recorded
  * histories and those of transactions are judged. `--smoke` uses tiny sizes; `--out FILE` names the JSON.
  */
 import { mkdirSync } from 'node:fs'
@@ -16,6 +16,7 @@ import { runSpin, type SpinRun } from './spin.ts'
 import { count, megabytes, print } from './table.ts'
 import { benchTla } from './tla.ts'
 import { benchTransactions } from './transactions.ts'
+import { benchWorkers } from './workers.ts'
 import { workloads } from './workloads.ts'
 
 interface Row {
@@ -52,9 +53,9 @@ for (const [workload, { title, spin }] of Object.entries(workloads(smoke))) {
     spin: middle(runs.flatMap((run) => run.spin ?? [])) ?? null,
   })
 }
-report()
+await report()
 
-function report(): void {
+async function report(): Promise<void> {
   const header = [
     'workload',
     'states',
@@ -83,7 +84,6 @@ function report(): void {
   ])
   print(header, table)
   const cpuSeconds = (name: string): number => rows.find(({ workload }) => workload === name)?.engine.cpuSeconds ?? 0
-  const seconds = (name: string): number => rows.find(({ workload }) => workload === name)?.engine.seconds ?? 0
   const [remembering, never] = [cpuSeconds('reads-everything'), cpuSeconds('reads-everything, never memoizing')]
   console.log(
     `\nDeciding a property of whole executions takes raft ${(cpuSeconds('raft, liveness') / cpuSeconds('raft')).toFixed(2)} times the processor time of exploring alone.`,
@@ -91,20 +91,15 @@ function report(): void {
   console.log(
     `Where remembering cannot help, trying it costs ${(remembering / (never || 1)).toFixed(2)} times the processor time of never trying.`,
   )
-  if (!smoke) {
-    const [alone, together] = ['two-phase-commit, 9', 'two-phase-commit, 9, together'].map(seconds)
-    console.log(
-      `Two-phase commit with 9 resource managers takes ${alone?.toFixed(1)} s by the clock, and ${together?.toFixed(1)} s with two workers.`,
-    )
-  }
   for (const row of rows.filter((each) => each.spin !== null)) console.log(comparedWithSpin(row))
   if (rows.every((row) => row.spin === null)) console.log("No comparison with Spin; install Debian's packages spin and gcc for one.")
+  const workers = await benchWorkers(smoke)
   const monitors = benchMonitors(smoke)
   const tla = smoke ? {} : benchTla(rows.find(({ workload }) => workload === 'two-phase-commit')?.engine)
   const histories = benchHistories(smoke)
   const transactions = benchTransactions(smoke)
   const machine = { node: process.version, cpu: cpus()[0]?.model, cores: cpus().length, memoryBytes: totalmem() }
-  const document = { ...machine, smoke, rows, monitors, tla, histories, transactions }
+  const document = { ...machine, smoke, rows, workers, monitors, tla, histories, transactions }
   const out = resolve(root, values.out)
   mkdirSync(dirname(out), { recursive: true })
   writeFileAtomically(out, `${JSON.stringify(document, null, 2)}\n`)

@@ -27,7 +27,7 @@ export interface Measurement {
   readonly peakBytes: number
 }
 
-const [name = '', what = 'engine', smoke = 'false'] = process.argv.slice(2)
+const [name = '', what = 'engine', smoke = 'false', workers = '1'] = process.argv.slice(2)
 const isSmoke = smoke === 'true'
 const workload = { ...workloads(isSmoke), ...watchedWorkloads(isSmoke), ...(isSmoke ? {} : tlaWorkloads()) }[name]
 if (workload === undefined) throw new Error(`no workload ${name}`)
@@ -48,7 +48,7 @@ type Counts = Omit<Measurement, 'cpuSeconds' | 'seconds' | 'peakBytes'>
 async function engine(): Promise<Counts> {
   const folder = mkdtempSync(join(tmpdir(), 'counterpoint-bench-'))
   try {
-    const options = { ...workload?.options, ...(workload?.isOnDisk && { journal: await onDisk(folder) }) }
+    const options = { ...workload?.options, workers: Number(workers), ...(workload?.isOnDisk && { journal: await onDisk(folder) }) }
     return counts(check(workload?.model as never, options))
   } finally {
     rmSync(folder, { recursive: true })

@@ -50,11 +50,6 @@ export function workloads(smoke: boolean): Record<string, Workload> {
         options: { constants: { resourceManagers: 9 } },
         spin: 9,
       },
-      'two-phase-commit, 9, together': {
-        title: 'the same with two workers',
-        model: twoPhaseCommit,
-        options: { constants: { resourceManagers: 9 }, workers: 2 },
-      },
     }),
     ...Object.fromEntries(
       (smoke ? [4] : [8, 9, 10]).map((resourceManagers) => [

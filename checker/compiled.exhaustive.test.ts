@@ -20,7 +20,7 @@ import { parting } from './engine/lookup.ts'
 import { Machine } from './engine/machine.ts'
 import { representing } from './engine/representatives.ts'
 import { Space } from './engine/space.ts'
-import { cell, cells, defineModel, ids } from './index.ts'
+import { type CheckResult, cell, cells, defineModel, ids } from './index.ts'
 import type { Model } from './language/model.ts'
 import { program } from './language/program.ts'
 import { bfs } from './search/bfs.ts'
@@ -43,6 +43,7 @@ afterEach(() => {
 const inJavaScript = { from: Number.POSITIVE_INFINITY }
 const always = { from: 1, statesPerList: 0, workers: 1 }
 const together = { ...always, helpersFrom: 1, roundsMin: 1, isPaced: false }
+const byOthers = { ...together, isFirstAtWork: false }
 const settings = [
   { ...always, roundStates: 1, hasSleepSets: true },
   { ...always, roundStates: 7, hasSleepSets: false },
@@ -58,7 +59,8 @@ const settings = [
   { ...always, roundStates: 3, hasSleepSets: true, windowStates: 1, isLeft: true, partBuckets: 2 ** 12 },
   { ...together, workers: 2, roundStates: 3, hasSleepSets: true },
   { ...together, workers: 2, roundStates: 3, hasSleepSets: true, sleepBytesMin: 64 },
-  { ...together, workers: 3, roundStates: 7, hasSleepSets: false },
+  { ...byOthers, workers: 3, roundStates: 1, hasSleepSets: true },
+  { ...byOthers, workers: 3, roundStates: 7, hasSleepSets: false },
   { ...together, workers: 3, roundStates: 1, hasSleepSets: true, memory: [2 ** 20, 2 ** 20 + 2 ** 17, 2 ** 20 + 2 ** 18] },
 ]
 
@@ -68,9 +70,7 @@ describe('the compiled loop', () => {
       Object.assign(tuning, usual, set)
       try {
         const journal = set.isLeft ? { journal: new KeptSearch(true) } : {}
-        const result = check(model, { maxStates: 300, maxViolations: 3, workers: set.workers ?? 1, ...journal })
-        const { seconds, statesPerSecond, bytesPerState, stateBytes, memoBytes, modelRuns, workers, ...rest } = result
-        return rest
+        return withoutCosts(check(model, { maxStates: 300, maxViolations: 3, workers: set.workers ?? 1, ...journal }))
       } catch (error) {
         if (isUserError(error)) return error.message
         throw error
@@ -107,6 +107,10 @@ describe('the compiled loop', () => {
   })
 })
 
+function withoutCosts(result: CheckResult): object {
+  return omit(result, 'seconds', 'statesPerSecond', 'bytesPerState', 'stateBytes', 'memoBytes', 'modelRuns', 'workers')
+}
+
 type Setting = Partial<typeof tuning> & { readonly workers?: number; readonly isLeft?: boolean }
 
 /** With enough states for threads to be up before the end. */
@@ -137,10 +141,46 @@ const counters = defineModel({
 
 const mebibyte = 2 ** 20
 
+/** The states of a round have more successors than it has room for. */
+const dials = defineModel({
+  name: 'dials',
+  about: 'Dials that can be turned to anything, and a secret that opens a safe',
+  state: () => ({ dial: cells(3, 0) }),
+  actions: (on) => ({
+    turn: on.action({
+      each: ids(3),
+      over: () => ids(30),
+      then: (s, i, to) => {
+        s.dial[i] = to
+      },
+    }),
+  }),
+  properties: (on) => ({
+    near: on.sometimes('all are turned far', (s) => s.dial.every((dial) => dial > 20)),
+    shut: on.always('the safe stays shut', (s) => s.dial[0] !== 25 || s.dial[1] < 7 || s.dial[2] < 29),
+    unequal: on.always('not all are at the end', (s) => s.dial.some((dial) => dial < 29)),
+  }),
+})
+
+it.each([
+  ['counters', counters, { maxStates: 33_333 }],
+  ['dials', dials, {}],
+  ['dials, with many violations', dials, { maxViolations: 100 }],
+  ['dials, for a witness', dials, { witness: 'near' }],
+])('ends where one thread does, with the same counts: %s', (_, model, options) => {
+  const run = (setting: Setting): unknown => {
+    Object.assign(tuning, usual, setting)
+    return withoutCosts(check(model, { ...options, workers: setting.workers ?? 1 }))
+  }
+  expect(run({ ...byOthers, workers: 4 })).toEqual(run(inJavaScript))
+})
+
 it.each([
   ['one worker', always, true],
   ['two workers', { ...together, workers: 2 }, true],
   ['three workers', { ...together, workers: 3 }, true],
+  ['more workers than cores, in small rounds', { ...byOthers, workers: 9, roundStates: 4 }, true],
+  ['the most workers', { ...together, workers: 64, helpersFrom: 500, roundStates: 16 }, true],
   ['sleep sets that are dropped', { ...together, workers: 2, sleepBytesMin: 64 }, true],
   ['a memory that grows', { ...together, workers: 2, memory: [mebibyte, 1.5 * mebibyte, 4 * mebibyte] }, true],
   ['a memory that ends, and gives the states back', { ...always, memory: [mebibyte, 1.25 * mebibyte] }, false],

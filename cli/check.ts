@@ -82,7 +82,7 @@ export const defineCheck: Command = (command, io, end) => {
     .option('--no-symmetry', 'explore all states')
     .option(
       '--workers <n>',
-      'threads of random walks (default: 1) or of a large breadth-first search (default: 2 if two cores are free), or checks at a time (default: one for each core)',
+      'threads of random walks (default: 1) or of a large breadth-first search (default: the free cores), or checks at a time (default: all cores)',
       whole(1),
     )
     .option('--no-purity-check', 'skip the purity check: run each model function once, not twice, on a new input')
@@ -260,9 +260,9 @@ async function runCheck(request: CheckRequest, { json = false, html, disk, resum
   return result.limit === 'interrupted' ? exitStatus.interrupted : exitStatus[result.verdict]
 }
 
-/** The first thread has about half of the work to itself, so that a third one has little to do. On a busy machine, another one is no help. */
+/** A core that is busy is no help. */
 function freeWorkers(): number {
-  return availableParallelism() - (loadavg()[0] as number) > 1.5 ? 2 : 1
+  return Math.max(1, Math.round(availableParallelism() - (loadavg()[0] as number)))
 }
 
 function strategyText({ strategy = 'bfs', seed = 1, walks = 10_000, maxDepth = 100, bugDepth = 3 }: CheckRequest): string {

@@ -8,7 +8,7 @@ import { invariant } from '../../../core/invariant.ts'
 import { outside, type Space } from '../space.ts'
 import type { States } from '../state-table.ts'
 import { CompiledStates, LoopStates } from './compiled-states.ts'
-import { Helpers, roundsEach } from './helpers.ts'
+import { Helpers, placesEach } from './helpers.ts'
 import { type KeptOptions, KeptStates, type StateStore } from './kept-states.ts'
 import { Knowledge, type StateCheck } from './knowledge.ts'
 import { roundBytes } from './memory.ts'
@@ -18,8 +18,6 @@ import { SleepSets } from './sleep-sets.ts'
 import { tuning } from './tuning.ts'
 
 export interface CompiledCheck extends StateCheck {
-  /** How many threads may take part. */
-  readonly workers: number
   /** Where the states are to stay instead of in memory, if they are. */
   readonly store?: StateStore
   /** Is told the parents of new states, which are numbered from `first` on. */
@@ -27,16 +25,17 @@ export interface CompiledCheck extends StateCheck {
 }
 
 const candidatesMax = 2 ** 13
-/** How many states are expanded before the search may look at its limits. */
-const sliceStates = { alone: 2 ** 14, together: 2 ** 17 }
-
-/** Fewer states say nothing of how fast it goes. */
-const stretchMin = 2 ** 12
+/** How many states are expanded before the search may look at its limits: by one thread, and at most by each of several. */
+const sliceStates = { alone: 2 ** 14, each: 2 ** 16 }
+/** A slice has at most this share of all states, since the room of its sleep sets is only used again after it. */
+const sliceShare = 1 / 16
 
 export class CompiledSearch {
   /** Successors that were generated, and states without any, in all runs. */
   generated = 0
   terminal = 0
+  /** How many threads have taken part. */
+  workers = 1
   readonly #check: CompiledCheck
   #states: States
   #knowledge: Knowledge | null = null
@@ -45,7 +44,6 @@ export class CompiledSearch {
   /** Whether a property was violated or witnessed in this run. */
   #hasFound = false
   readonly #pace = new Pace()
-  #isTogether = true
   /** Whether sleep sets are the bits of one number. */
   #hasSets = false
 
@@ -74,9 +72,8 @@ export class CompiledSearch {
       questions: search.#questions(),
       reserve,
       forget: () => search.#forget(),
-      pause: () => search.#helpers?.close(),
-      indexTogether: (states: CompiledStates) => search.#indexTogether(states),
-      roundCount: check.workers > 1 ? roundsEach * check.workers : 0,
+      helpers: (states: CompiledStates) => (search.#helpers?.isFor(states) ? search.#helpers : null),
+      places: check.workers > 1 ? placesEach(check.workers) * check.workers : 0,
     }
     const states = search.#leave(options) ?? CompiledStates.of(space.table, roomy.words > layout.words ? layout : roomy, options)
     if (states === null) return null
@@ -92,11 +89,6 @@ export class CompiledSearch {
     return KeptStates.of(space.table.layout.tight(), { ...options, store })
   }
 
-  /** How many threads have taken part. */
-  get workers(): number {
-    return this.#helpers === null ? 1 : this.#check.workers
-  }
-
   /**
    * Expands states from `head` on, at most until `end`, which is the end of a level. Ends early where there are as many states as `sizeMax`, where
    * something was found, and where the engine in JavaScript must expand the next state.
@@ -105,40 +97,58 @@ export class CompiledSearch {
   run(head: number, end: number, sizeMax: number): number {
     const states = this.#ready()
     if (states === null) return 0
-    const { module, memory } = states
-    const started = performance.now()
-    this.#isTogether = this.#pace.isTogether
-    const how = this.#helpersFor(states) === null ? 'alone' : 'together'
-    const to = Math.min(end, head + sliceStates[how])
+    const threads = this.#helpersAt(head, states) === null ? 0 : this.workers
+    const slice = Math.min(Math.floor(sliceShare * states.size), threads * sliceStates.each)
+    const to = Math.min(end, head + Math.max(slice, sliceStates.alone))
+    const most = Math.min(sizeMax, 2 ** 32 - 1)
     this.#hasFound = false
     this.#sleepOf(states).tidy()
     let next = head
-    while (next < to) {
+    while (next < to && !this.#hasFound) {
       if (!states.makeRoom(candidatesMax)) {
         this.#check.space.moveTo(states.plain())
         break
       }
       this.#ready()
       this.#sleepOf(states).allow()
-      const first = states.size
-      const helpers = this.#helpersFor(states)
-      const end = Math.min(states.reach(next, to), next + tuning.roundStates)
-      const expanded = helpers === null ? module.expand(next, end) : helpers.expand(next, to)
-      if (expanded === 0) break
-      const done = module.settle(next, expanded, Math.min(sizeMax, 2 ** 32 - 1))
-      const parents = (module.parents.value >>> 0) >>> 2
-      const found = states.size - first
-      if (found > 0) this.#check.discovered(first, memory.words.subarray(parents, parents + found))
-      this.#check.judge.countMemoized(found)
+      const helpers = this.#helpersAt(next, states)
+      const done = helpers?.isWorth(to - next) ? this.#together(helpers, states, next, to, most) : this.#round(states, next, to, most)
+      if (done === null) break
       next += done
-      this.#check.space.machine.successors.expansions += done
-      if (this.#hasFound || done < expanded || states.size >= sizeMax) break
+      if (states.size >= sizeMax) break
     }
-    this.#helpers?.close()
     this.#sleep?.measure()
     this.#count(states)
-    if (this.#helpers !== null && next - head >= stretchMin) this.#pace.took(how, next - head, performance.now() - started)
     return next - head
+  }
+
+  /** @returns how many states are done; `null` if the loop cannot expand the first */
+  #round(states: LoopStates, from: number, to: number, sizeMax: number): number | null {
+    const { module, size } = states
+    const expanded = module.expand(from, Math.min(states.reach(from, to), from + tuning.roundStates))
+    if (expanded === 0) return null
+    const done = module.settle(from, expanded, sizeMax)
+    this.#accept(states, size, done)
+    return done
+  }
+
+  /** Many rounds by all threads. */
+  #together(helpers: Helpers, states: LoopStates, from: number, to: number, sizeMax: number): number {
+    const run = helpers.explore({ from, to, sizeMax, spare: candidatesMax }, (first, done) => {
+      this.#accept(states, first, done)
+      this.#sleep?.allow()
+      return this.#knowledge?.isOutdated === false
+    })
+    this.#pace.ended(run)
+    return run.reached - from
+  }
+
+  /** Tells the engine of a round: of the states that it has found, from `first` on, and how many it has expanded. */
+  #accept({ module, memory, size }: LoopStates, first: number, expanded: number): void {
+    const parents = module.parents.value >>> 2
+    if (size > first) this.#check.discovered(first, memory.words.subarray(parents, parents + size - first))
+    this.#check.judge.countMemoized(size - first)
+    this.#check.space.machine.successors.expansions += expanded
   }
 
   /** Passes over a state that the engine in JavaScript has expanded, with so many new successors. */
@@ -152,7 +162,6 @@ export class CompiledSearch {
 
   /** To be called before the counts of the engine are looked at, so that nothing is missing there. */
   addCounts(): void {
-    this.#helpers?.close()
     this.#knowledge?.addCounts()
   }
 
@@ -180,25 +189,20 @@ export class CompiledSearch {
     return table
   }
 
-  /** The other threads, where the search is large enough for them. */
-  #helpersFor(states: LoopStates): Helpers | null {
-    const { workers } = this.#check
-    if (workers === 1 || !this.#isTogether || states.size < tuning.helpersFrom || !(states instanceof CompiledStates)) return null
-    const known = this.#helpers
-    if (known?.isFor(states)) return known
-    known?.end()
-    this.#helpers = new Helpers(states, workers - 1)
+  /** The other threads, where the search is large enough for them, and they are of use at this state. */
+  #helpersAt(state: number, states: LoopStates): Helpers | null {
+    const workers = Math.min(this.#check.workers, 1 + Math.floor(states.size / tuning.helpersFrom))
+    if (workers === 1 || this.#pace.isPausedAt(state) || !(states instanceof CompiledStates)) return null
+    if (!this.#helpers?.isFor(states)) {
+      this.#helpers?.end()
+      this.#helpers = new Helpers(states, this.#check.workers)
+    }
+    this.#helpers.growTo(workers)
+    this.workers = workers
     return this.#helpers
   }
 
-  #indexTogether(states: CompiledStates): boolean {
-    if (!this.#isTogether || !this.#helpers?.isFor(states)) return false
-    this.#helpers.index()
-    return true
-  }
-
   #forget(): void {
-    this.#helpers?.close()
     this.#knowledge?.addCounts()
     this.#knowledge = null
   }
@@ -221,7 +225,9 @@ export class CompiledSearch {
   }
 
   #placeRound({ module, memory, layout }: LoopStates): void {
-    const first = { scratch: 64, heads: 32 * tuning.roundStates, candidates: (4 * layout.words + 16) * candidatesMax }
+    // See `assembly/heads.ts`.
+    const candidateBytes = 4 * layout.words + (this.#check.workers > 1 ? 24 : 16)
+    const first = { scratch: 64, heads: 48 * tuning.roundStates, candidates: candidateBytes * candidatesMax }
     const parents = 4 * candidatesMax
     // Steps and lists share what is left.
     const half = (roundBytes - first.scratch - first.heads - first.candidates - parents) / 2
@@ -231,9 +237,6 @@ export class CompiledSearch {
       module[name].value = at
       at += bytes
     }
-    module.candidatesEnd.value = module.steps.value
-    module.stepsEnd.value = module.lists.value
-    module.listsEnd.value = module.parents.value
     invariant(half > 0, 'a round fits its place')
   }
 

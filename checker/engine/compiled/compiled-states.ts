@@ -2,10 +2,12 @@
 import { clamp } from '../../../core/collections.ts'
 import type { StateLayout } from '../layout.ts'
 import { type States, StateTable } from '../state-table.ts'
-import { type CompiledMemory, capacity, type IndexedPlaces, loadMax, memoryFor, type Places } from './memory.ts'
-import { type EngineQuestions, type Exports, instantiate, moduleFor, webAssembly } from './module.ts'
+import { type CompiledMemory, capacity, type IndexedPlaces, loadMax, memoryFor, type Places, placeBytes } from './memory.ts'
+import { type EngineQuestions, type Exports, type IndexWork, instantiate, moduleFor, webAssembly } from './module.ts'
 
 const smallestIndex = 2 ** 12
+/** How full the index may get while threads finish their rounds. */
+const fullest = 0.95
 /** What index and sleep sets may take together, for each word of each state. With its parent, a state of two words stays below 24 bytes. */
 const bytesPerWord = 5.75
 /** The index grows by as much as that allows, within these factors. */
@@ -18,12 +20,10 @@ export interface CompiledOptions {
   readonly reserve: (bytes: number) => void
   /** Is told when what is known of the model is no longer to be used: the memory grows, or states are packed in another way. */
   readonly forget: () => void
-  /** Waits until no other thread reads the states. */
-  readonly pause: () => void
-  /** Indexes the states anew with other threads. Returns whether there are any for this. */
-  readonly indexTogether: (states: CompiledStates) => boolean
-  /** How many rounds other threads work in, if any do. */
-  readonly roundCount: number
+  /** The threads that make a larger index together, if there are any for this. */
+  readonly helpers: (states: CompiledStates) => IndexWork | null
+  /** How many rounds several threads can have at hand; 0 for one thread. */
+  readonly places: number
 }
 
 /** The states of a search that the compiled loop takes part in. */
@@ -85,7 +85,8 @@ export abstract class LoopStates<P extends Places = Places, E extends Exports = 
 
 export class CompiledStates extends LoopStates<IndexedPlaces> {
   readonly #options: CompiledOptions
-  #room = 0
+  /** For how many states there is room until the index has to grow. */
+  room = 0
   #entries = 0
   /** Where the states begin. */
   #first: number
@@ -95,17 +96,18 @@ export class CompiledStates extends LoopStates<IndexedPlaces> {
     this.#options = options
     this.#first = memory.places.index
     module.index.value = memory.places.index
+    module.claimCount.value = (options.places * placeBytes) / 4
     module.scratch.value = memory.places.round
   }
 
   /** The same states under the same numbers; `null` where they cannot be kept like this. */
   static of(states: States, layout: StateLayout, options: CompiledOptions): CompiledStates | null {
     const { words } = layout
-    const module = moduleFor(words, options.roundCount > 0 ? 'shared' : 'alone')
+    const module = moduleFor(words, options.places > 0 ? 'shared' : 'alone')
     if (webAssembly === undefined || module === null) return null
     let made: CompiledStates
     try {
-      const memory = memoryFor(webAssembly, words, 2 * states.size, options.roundCount)
+      const memory = memoryFor(webAssembly, words, 2 * states.size, options.places)
       made = new CompiledStates(layout, memory, instantiate(module, memory.memory, options.questions), options)
     } catch (error) {
       if (error instanceof RangeError) return null
@@ -126,6 +128,11 @@ export class CompiledStates extends LoopStates<IndexedPlaces> {
 
   get #allowance(): number {
     return Math.floor(bytesPerWord * this.layout.words * this.size)
+  }
+
+  /** How many states it can have, if it must. */
+  get roomMax(): number {
+    return Math.min(Math.floor(fullest * this.#entries), capacity(this.memory.places))
   }
 
   get anyState(): number {
@@ -174,7 +181,7 @@ export class CompiledStates extends LoopStates<IndexedPlaces> {
 
   makeRoom(count: number): boolean {
     const needed = this.size + count
-    if (needed <= this.#room) return true
+    if (needed <= this.room) return true
     while (needed > capacity(this.memory.places)) if (!this.grow()) return false
     const allowed = clamp((this.#allowance - sleepToCome * this.sleepBytes) / 4, growth.least * this.#entries, growth.most * this.#entries)
     const wanted = Math.max(smallestIndex, allowed, (needed + 1) / loadMax)
@@ -182,7 +189,7 @@ export class CompiledStates extends LoopStates<IndexedPlaces> {
     const room = Math.floor(loadMax * entries)
     this.#options.reserve(4 * (entries - this.#entries) + 4 * this.layout.words * (room - this.size))
     this.#entries = entries
-    this.#room = room
+    this.room = room
     this.#reindex()
     return true
   }
@@ -196,14 +203,13 @@ export class CompiledStates extends LoopStates<IndexedPlaces> {
   #reindex(): void {
     const { module, memory } = this
     const first = memory.places.index + 4 * this.#entries
-    this.#options.pause()
-    module.move(first, this.#first, 4 * this.layout.words * this.size)
+    const work = this.#options.helpers(this) ?? module
+    work.move(first, this.#first, 4 * this.layout.words * this.size)
     this.#first = first
     module.states.value = first
     module.entryCount.value = this.#entries
-    if (this.#options.indexTogether(this)) return
-    module.clearIndex(0, this.#entries)
-    module.indexStates(0, this.size)
+    work.clearIndex(0, this.#entries)
+    work.indexStates(0, this.size)
   }
 }
 

@@ -1,19 +1,25 @@
 /**
- * Threads that expand states ahead of a search and help to index them, see `assembly/ahead.ts`. They know only what the compiled loop has in its memory, and nothing of the
- * model.
+ * Threads that take part in a search, see `assembly/together.ts`. They know only what the compiled loop has in its memory, and nothing of the model.
  */
 import { Worker } from 'node:worker_threads'
+import { clamp } from '../../../core/collections.ts'
 import type { CompiledStates } from './compiled-states.ts'
-import { roundBytes } from './memory.ts'
-import { type EngineQuestions, instantiate, moduleFor, type SharedExports } from './module.ts'
+import { type EngineQuestions, type IndexWork, instantiate, moduleFor, type SharedExports } from './module.ts'
+import type { SharedRun } from './pace.ts'
 import { tuning } from './tuning.ts'
 
-/** In how many rounds each thread can be ahead. */
-export const roundsEach = 8
+export const workersMax = 64
 /** For more bytes of parts than these, there is no room in the place of a round. */
 const partsMax = 2 ** 16
-/** More threads would only wait for the one that stores. */
-export const workersMax = 16
+/** How often a thread looks for work before it sleeps: for about as long as a round takes, and as waking it would. */
+const looks = 2000
+/** States that would have to move in more steps than these are moved by one thread. */
+const movesMax = 16
+
+/** How many rounds each of so many threads can have at hand; all together at most `AT_HAND_MAX`. */
+export function placesEach(workers: number): number {
+  return clamp(Math.floor(256 / workers), 1, 16)
+}
 
 const unknown = (): number => 0
 const questions: EngineQuestions = {
@@ -26,53 +32,77 @@ const questions: EngineQuestions = {
   askVerdict: unknown,
 }
 
-/** Words by which the threads wait for each other, see `assembly/ahead.ts`. */
-const [begun, limit, ended] = [64, 65, 66]
+/** Words that threads wait for, each before the number of those that do. */
+const bells = { first: 384 / 4, others: 448 / 4 }
 
 /** Plain text, so that it runs wherever the package was bundled into. */
 const script = `
-const { module, memory, names, places } = require('node:worker_threads').workerData
+const { module, memory, names, variables } = require('node:worker_threads').workerData
 const search = Object.fromEntries(names.map((name) => [name, () => 0]))
 const { exports } = new WebAssembly.Instance(module, { env: { memory }, search })
-for (const [name, value] of Object.entries(places)) exports[name].value = value
+for (const [name, value] of Object.entries(variables)) exports[name].value = value
 const words = new Int32Array(memory.buffer)
-for (;;) {
-  const before = Atomics.load(words, ${limit})
-  if (exports.work()) Atomics.notify(words, ${ended})
-  else Atomics.wait(words, ${limit}, before)
+for (let idle = 0; ; idle++) {
+  if (exports.work()) idle = 0
+  if (idle < ${looks}) continue
+  const rung = Atomics.load(words, ${bells.others})
+  Atomics.add(words, ${bells.others + 1}, 1)
+  if (!exports.work()) Atomics.wait(words, ${bells.others}, rung)
+  Atomics.sub(words, ${bells.others + 1}, 1)
+  idle = 0
 }
 `
 
-export class Helpers {
+/** States of one level. */
+export interface SharedStretch {
+  readonly from: number
+  readonly to: number
+  /** It ends where there are as many states, or room for no more than `spare`. */
+  readonly sizeMax: number
+  readonly spare: number
+}
+
+let teams = 0
+
+export class Helpers implements IndexWork {
   readonly #states: CompiledStates
   readonly #places: CompiledStates['memory']['places']
   readonly #module: SharedExports
-  /** Another instance, with which this thread works while it waits. */
+  /** Another instance, with which this thread works as the others do. */
   readonly #own: SharedExports
-  readonly #threads: readonly Worker[]
-  #isOpen = false
+  readonly #threads: Worker[] = []
+  readonly #start: (thread: number) => Worker
+  #roundStates = tuning.roundStates
+  /** For how many milliseconds this thread has slept. */
+  #waited = 0
 
-  constructor(states: CompiledStates, count: number) {
-    const { memory } = states.memory
+  /** @param workers how many threads there may be, this one among them */
+  constructor(states: CompiledStates, workers: number) {
+    const { memory, places } = states.memory
     const module = moduleFor(states.layout.words, 'shared') as object
-    const places = {
-      rounds: states.memory.places.rounds,
-      roundBytes,
-      roundCount: roundsEach * (count + 1),
-      roundStates: tuning.roundStates,
-    }
+    const common = { rounds: places.rounds, placesEach: placesEach(workers), team: ++teams }
     this.#states = states
-    this.#places = states.memory.places
+    this.#places = places
     this.#module = states.module as SharedExports
     this.#own = instantiate(module, memory, questions) as SharedExports
-    for (const [name, value] of Object.entries(places) as [keyof typeof places, number][]) {
+    for (const [name, value] of Object.entries(common) as [keyof typeof common, number][]) {
       this.#module[name].value = value
       this.#own[name].value = value
     }
-    const workerData = { module, memory, names: Object.keys(questions), places }
-    this.#threads = Array.from({ length: count }, () => new Worker(script, { eval: true, execArgv: [], workerData }))
-    // Whoever cannot start leaves the work to the others.
-    for (const thread of this.#threads) thread.on('error', () => {}).unref()
+    this.#start = (thread) => {
+      const workerData = { module, memory, names: Object.keys(questions), variables: { ...common, thread } }
+      return new Worker(script, { eval: true, execArgv: [], workerData })
+    }
+  }
+
+  /** Starts threads until there are so many, this one among them. */
+  growTo(workers: number): void {
+    while (this.#threads.length + 1 < workers) {
+      const thread = this.#start(this.#threads.length + 1)
+      // Whoever cannot start leaves the work to the others.
+      thread.on('error', () => {}).unref()
+      this.#threads.push(thread)
+    }
   }
 
   /** Where the memory has grown, they are of no use any more. */
@@ -80,61 +110,94 @@ export class Helpers {
     return states === this.#states && states.memory.places === this.#places
   }
 
-  /** Makes the index anew. */
-  index(): void {
-    this.close()
-    for (const isEmpty of [false, true]) {
-      this.#module.openIndex(isEmpty)
-      this.#isOpen = true
-      Atomics.notify(this.#states.memory.words, limit)
-      while (this.#own.work() !== 0);
-      this.close()
-    }
+  isWorth(states: number): boolean {
+    const { partsEnd, parts } = this.#module
+    return states >= tuning.roundsMin * tuning.roundStates && partsEnd.value - parts.value <= partsMax
   }
 
-  /** As `expand` of the module. */
-  expand(from: number, to: number): number {
+  /**
+   * Expands and stores states, as rounds of `expand` and `settle` would.
+   * @param accept is told of each round: the first state that it has found, and how many it has expanded; tells whether to go on
+   */
+  explore({ from, to, sizeMax, spare }: SharedStretch, accept: (first: number, expanded: number) => boolean): SharedRun {
     const module = this.#module
-    const { words } = this.#states.memory
-    if (!this.#isOpen && this.#isWorth(to - from) && module.isQuiet() !== 0) {
-      module.open(from, to)
-      this.#isOpen = true
-      Atomics.notify(words, limit)
+    const states = this.#states
+    let reached = from
+    let isBroken: boolean
+    const started = performance.now()
+    this.#waited = 0
+    this.#own.expanded.value = 0
+    const step = (): boolean => {
+      if (module.numberNext() !== 0) return true
+      const { size } = states
+      if (module.acceptNext() === 0) return tuning.isFirstAtWork && this.#own.work() !== 0
+      const before = reached
+      reached = module.reached.value >>> 0
+      if (!accept(size, reached - before)) module.shut()
+      return true
     }
-    while (this.#isOpen) {
-      const isReady = module.isReady(from) !== 0
-      // Waking a thread takes as long as several rounds, so it is woken for many.
-      if ((words[limit] as number) - (words[begun] as number) >= roundsEach) Atomics.notify(words, limit)
-      if (isReady) return module.take(from)
-      // On a busy machine, the thread that is at it may have to wait for a processor. This one goes on alone until then.
-      if (this.#own.work() === 0) this.#stop()
+    module.open(from, to, this.#roundStates, sizeMax, states.room - spare, states.roomMax)
+    try {
+      this.#until(module.isOver, step)
+    } finally {
+      module.shut()
+      this.#until(module.isQuiet, step)
+      isBroken = module.close() !== 0
     }
-    return module.expand(from, Math.min(to, from + tuning.roundStates))
+    // Smaller rounds may get through where states have very many successors.
+    if (isBroken && module.isCrowded.value !== 0) this.#roundStates = Math.ceil(this.#roundStates / 2)
+    const helped = 1 - Math.min(1, this.#own.expanded.value / Math.max(1, reached - from))
+    return { from, reached, isBroken, helped, waited: this.#waited / (performance.now() - started) }
   }
 
-  /** Waits until none of them is at work, so that things may move in memory. */
-  close(): void {
-    this.#stop()
-    const { words } = this.#states.memory
-    while (true) {
-      const before = Atomics.load(words, ended)
-      if (this.#module.isQuiet() !== 0) return
-      Atomics.wait(words, ended, before)
-    }
+  move(to: number, from: number, bytes: number): void {
+    const by = to - from
+    if (bytes > movesMax * by) this.#module.move(to, from, bytes)
+    // From the end, as far at a time as none of them is overwritten.
+    else
+      for (let end = bytes; end > 0; end -= by) {
+        const start = Math.max(0, end - by)
+        this.#module.openMoving(to + start, from + start, end - start)
+        this.#finish()
+      }
+  }
+
+  clearIndex(from: number, to: number): void {
+    this.#module.openClearing(from, to)
+    this.#finish()
+  }
+
+  indexStates(from: number, to: number): void {
+    this.#module.openIndexing(from, to)
+    this.#finish()
   }
 
   end(): void {
-    this.close()
     for (const thread of this.#threads) void thread.terminate()
   }
 
-  #stop(): void {
-    if (this.#isOpen) this.#module.close()
-    this.#isOpen = false
+  #finish(): void {
+    this.#until(this.#module.isOver, () => this.#own.work() !== 0)
+    this.#module.shut()
   }
 
-  #isWorth(states: number): boolean {
-    const { partsEnd, parts } = this.#module
-    return states >= tuning.roundsMin * tuning.roundStates && partsEnd.value - parts.value <= partsMax
+  /** Takes steps, and sleeps where there has been none to take for a while. */
+  #until(isDone: () => number, step: () => boolean): void {
+    const { words } = this.#states.memory
+    for (let idle = 0; isDone() === 0; idle++) {
+      if (step()) idle = 0
+      if (idle < looks) continue
+      idle = 0
+      const rung = Atomics.load(words, bells.first)
+      Atomics.add(words, bells.first + 1, 1)
+      try {
+        if (step() || isDone() !== 0) continue
+        const started = performance.now()
+        Atomics.wait(words, bells.first, rung)
+        this.#waited += performance.now() - started
+      } finally {
+        Atomics.sub(words, bells.first + 1, 1)
+      }
+    }
   }
 }

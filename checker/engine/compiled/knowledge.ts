@@ -19,6 +19,8 @@ import { PartsMap } from './parts-map.ts'
 export interface StateCheck {
   readonly space: Space
   readonly judge: Judge
+  /** How many threads may take part. */
+  readonly workers: number
   readonly done: MemoizedFunction<boolean> | null
   /** Is told of a new state that violates a property, or witnesses one. */
   readonly found: (findings: readonly StateFinding[], state: number) => void
@@ -40,6 +42,10 @@ const setMax = 64
 const countersTogether = 256
 /** Words that a processor fetches at once. */
 const line = 16
+/** Each thread has counters of its own, so many words after those of the one before. */
+const countersApart = countersTogether + 2 * line
+/** Words before the counts of actions, see `enabled` in `assembly/search.ts`. */
+const setWords = 2 * 256
 const judgementsMin = 4096
 const nearlyAll = 0.75
 const [no, yes] = [1, 2]
@@ -67,7 +73,8 @@ export class Knowledge implements EngineQuestions {
   #judgements = 0
   #firstJudged: number | null = null
   readonly #bounded: PartsMap | null
-  readonly #enabled: number
+  /** Where each thread counts the actions that are enabled. */
+  readonly #enabled: readonly number[]
   /** Whether sets of outcomes are the bits of one number; outcomes that then have no place are counted. */
   readonly hasSets: boolean
   #homeless = 0
@@ -91,7 +98,8 @@ export class Knowledge implements EngineQuestions {
     this.#judged = new PartsMap(memory, layout, machine.memo.probes)
     this.#bounded = boundary && new PartsMap(memory, layout, machine.memo.probes)
     const actionWords = Math.ceil(enabled.length / 32)
-    this.#enabled = memory.take(32 * actionWords)
+    const enabledWords = setWords + 32 * actionWords + line
+    this.#enabled = Array.from({ length: check.workers }, () => memory.take(enabledWords) + 4 * setWords)
     module.parts.value = this.#partsAt
     module.partsEnd.value = this.#partsAt + 4 * partWords * this.#parts.length
     module.operations.value = operations
@@ -99,8 +107,9 @@ export class Knowledge implements EngineQuestions {
     module.bounded.value = this.#bounded?.address ?? 0
     module.hasEnds.value = check.done === null ? 0 : 1
     module.actionWords.value = actionWords
-    module.enabled.value = this.#enabled
-    module.enabledSets.value = memory.take(2 * 256)
+    module.enabled.value = this.#enabled[0] as number
+    module.enabledApart.value = 4 * enabledWords
+    module.countersApart.value = 4 * countersApart
     this.hasSets = machine.successors.independence.size < setMax - 1
     module.commutingSets.value = this.hasSets ? memory.take(4 * setMax) : 0
     this.#extendOutcomes(setMax)
@@ -116,18 +125,18 @@ export class Knowledge implements EngineQuestions {
     const { memory, module } = this.#states
     const { words } = memory
     const { enabled, machine } = this.#check.space
-    module.countEnabled()
-    const { data } = machine.successors.lists
-    for (const [list, address] of this.#lists) {
-      if (address === 0) continue
-      const counter = (words[address >>> 2] as number) >>> 2
-      data[list + 1] = (data[list + 1] as number) + (words[counter] as number)
-      words[counter] = 0
-    }
-    for (let action = 0; action < enabled.length; action++) {
-      const at = (this.#enabled >>> 2) + action
-      enabled[action] = (enabled[action] as number) + ((words[at] as number) >>> 0)
+    const taken = (at: number): number => {
+      const count = (words[at] as number) >>> 0
       words[at] = 0
+      return count
+    }
+    const { data } = machine.successors.lists
+    for (const [thread, counts] of this.#enabled.entries()) {
+      for (const [list, address] of this.#lists)
+        if (address !== 0)
+          data[list + 1] = (data[list + 1] as number) + taken(((words[address >>> 2] as number) >>> 2) + thread * countersApart)
+      module.countEnabled(counts)
+      for (let action = 0; action < enabled.length; action++) enabled[action] = (enabled[action] as number) + taken((counts >>> 2) + action)
     }
   }
 
@@ -341,7 +350,7 @@ export class Knowledge implements EngineQuestions {
   /** Counters stand together, apart from what other threads read. */
   #counter(): number {
     if (this.#counters.left === 0)
-      this.#counters = { next: this.#states.memory.take(countersTogether + 2 * line) + 4 * line, left: countersTogether }
+      this.#counters = { next: this.#states.memory.take(this.#check.workers * countersApart) + 4 * line, left: countersTogether }
     this.#counters.left--
     this.#counters.next += 4
     return this.#counters.next - 4

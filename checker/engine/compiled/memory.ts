@@ -19,7 +19,7 @@ export interface Places {
 }
 
 export interface IndexedPlaces extends Places {
-  /** Where other threads expand states, see `assembly/ahead.ts`. */
+  /** The places in which several threads expand states, see `assembly/rounds.ts`. */
   readonly rounds: number
   /** The index, which the states follow, and the most entries that it can have. */
   readonly index: number
@@ -36,7 +36,9 @@ export interface KeptPlaces extends Places {
 }
 
 export const roundBytes: number = 2 ** 19
-const round = 2 ** 10
+/** Of one of those places. */
+export const placeBytes: number = 2 ** 20
+const round = 2 ** 11
 
 /** Thrown where no more can be known of the model. */
 export class KnownFull extends Error {}
@@ -128,9 +130,9 @@ export class CompiledMemory<P extends Places = Places> {
   }
 }
 
-/** A memory for states and their index; `roundCount` is how many rounds other threads work in. */
-export function memoryFor(api: WebAssemblyApi, wordsPerState: number, states: number, roundCount: number): CompiledMemory<IndexedPlaces> {
-  const others = roundCount * roundBytes
+/** A memory for states and their index; `places` is how many rounds several threads can have at hand. */
+export function memoryFor(api: WebAssemblyApi, wordsPerState: number, states: number, places: number): CompiledMemory<IndexedPlaces> {
+  const others = places * placeBytes
   const sizes = tuning.memory.map((size) => Math.min(size + others, largest))
   const rounds = round + roundBytes
   const first = rounds + others
@@ -143,7 +145,7 @@ export function memoryFor(api: WebAssemblyApi, wordsPerState: number, states: nu
     return { round, rounds, index, indexMax, known, knownEnd: sleep, sleep, sleepEnd: bytes }
   }
   const step = sizes.findIndex((size) => capacity(placesIn(size)) >= states)
-  const division = { sizes, placesIn, isShared: roundCount > 0, first: [first, index] as const }
+  const division = { sizes, placesIn, isShared: places > 0, first: [first, index] as const }
   return new CompiledMemory(api, division, step < 0 ? sizes.length - 1 : step)
 }
 

@@ -35,21 +35,26 @@ export interface EngineQuestions {
   askVerdict(state: Address, id: number): number
 }
 
-export interface Exports {
+/** What makes a larger index. */
+export interface IndexWork {
+  move(to: Address, from: Address, bytes: number): void
+  clearIndex(from: number, to: number): void
+  indexStates(from: number, to: number): void
+}
+
+export interface Exports extends IndexWork {
   expand(from: number, to: number): number
   settle(from: number, count: number, sizeMax: number): number
   skip(id: number, found: number): void
   add(state: Address): number
   numberOf(state: Address): number
-  move(to: Address, from: Address, bytes: number): void
-  clearIndex(from: number, to: number): void
-  indexStates(from: number, to: number): void
-  countEnabled(): void
+  countEnabled(counts: Address): void
 
   readonly states: Variable
   readonly parents: Variable
   readonly index: Variable
   readonly entryCount: Variable
+  readonly claimCount: Variable
   readonly parts: Variable
   readonly partsEnd: Variable
   readonly operations: Variable
@@ -58,7 +63,8 @@ export interface Exports {
   readonly hasEnds: Variable
   readonly actionWords: Variable
   readonly enabled: Variable
-  readonly enabledSets: Variable
+  readonly enabledApart: Variable
+  readonly countersApart: Variable
   readonly commuting: Variable
   readonly outcomes: Variable
   readonly stamps: Variable
@@ -66,11 +72,8 @@ export interface Exports {
   readonly scratch: Variable
   readonly heads: Variable
   readonly candidates: Variable
-  readonly candidatesEnd: Variable
   readonly steps: Variable
-  readonly stepsEnd: Variable
   readonly lists: Variable
-  readonly listsEnd: Variable
   readonly sleepFrom: Variable
   readonly asleep: Variable
   readonly asleepNext: Variable
@@ -110,20 +113,27 @@ export interface VisitedExports {
   readonly partCount: Variable
 }
 
-/** What the module for several threads has besides, see `assembly/ahead.ts`. */
+/** What the module for several threads has besides, see `assembly/together.ts`. */
 export interface SharedExports extends Exports {
-  open(from: number, to: number): void
-  openIndex(isEmpty: boolean): void
-  close(): void
+  open(from: number, to: number, each: number, sizeMax: number, room: number, roomMax: number): void
+  openClearing(from: number, to: number): void
+  openIndexing(from: number, to: number): void
+  openMoving(to: Address, from: Address, bytes: number): void
+  numberNext(): number
+  acceptNext(): number
+  isOver(): number
+  shut(): void
   isQuiet(): number
-  isReady(id: number): number
-  take(id: number): number
+  close(): number
   work(): number
 
   readonly rounds: Variable
-  readonly roundBytes: Variable
-  readonly roundCount: Variable
-  readonly roundStates: Variable
+  readonly thread: Variable
+  readonly team: Variable
+  readonly placesEach: Variable
+  readonly reached: Variable
+  readonly expanded: Variable
+  readonly isCrowded: Variable
 }
 
 const modules = new Map<string, object>()

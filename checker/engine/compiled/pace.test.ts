@@ -1,24 +1,27 @@
 import { expect, it } from 'vitest'
 import { Pace } from './pace.ts'
 
-/** How often a search goes on together, where both ways have these rates. */
-function togetherIn(stretches: number, alone: number, together: number, pace = new Pace()): number {
-  let count = 0
-  for (let i = 0; i < stretches; i++) {
-    const { isTogether } = pace
-    if (isTogether) count++
-    pace.took(isTogether ? 'together' : 'alone', isTogether ? together : alone, 1)
-  }
-  return count
+const good = { from: 0, reached: 1000, isBroken: false, helped: 0.5, waited: 0.1 }
+
+/** For how many states a search goes on alone after each of these runs. */
+function pausesAfter(...runs: Partial<typeof good>[]): number[] {
+  const pace = new Pace()
+  return runs.map((run) => {
+    pace.ended({ ...good, ...run })
+    return Array.from({ length: 10_000 }).findIndex((_, states) => !pace.isPausedAt(good.reached + states))
+  })
 }
 
-it('goes on in the way that is faster, and tries the other one now and then', () => {
-  expect(togetherIn(160, 100, 150)).toBe(150)
-  expect(togetherIn(160, 100, 80)).toBe(10)
+it('goes on alone for longer and longer where threads have to break off, until they get through', () => {
+  const broken = { isBroken: true }
+  expect(pausesAfter(good, broken, broken, broken, good, broken)).toEqual([0, 256, 768, 1792, 0, 256])
 })
 
-it('notices when the other way becomes faster', () => {
-  const pace = new Pace()
-  togetherIn(160, 100, 80, pace)
-  expect(togetherIn(160, 100, 150, pace)).toBeGreaterThan(130)
+it('does so, too, where waiting for them takes longer than their part would', () => {
+  const slow = { helped: 0.2, waited: 0.4 }
+  expect(pausesAfter(slow, slow, good)).toEqual([1256, 3768, 0])
+})
+
+it('does not hold it against threads that they are not up yet', () => {
+  expect(pausesAfter({ helped: 0, waited: 0 })).toEqual([0])
 })

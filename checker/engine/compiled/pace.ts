@@ -1,31 +1,35 @@
 /**
- * Whether other threads are a help: on a busy machine, the search can wait for them longer than it would take alone. It goes on in the way that was faster
- * lately, and tries the other one now and then. This changes nothing but the time.
+ * When a search goes on without its other threads: where they had to break off, so that what they had done ahead was lost, and where it waited for them
+ * longer than their part would have taken it, as on a busy machine. The pauses get longer while that goes on. This changes nothing but the time.
  */
 import { tuning } from './tuning.ts'
 
-/** One stretch of states in so many goes the other way. */
-const triedEvery = 16
-/** How much the last stretch counts. */
-const weight = 0.5
+const pauseMax = 2 ** 21
+
+/** How it went with some states that threads explored together. */
+export interface SharedRun {
+  readonly from: number
+  /** The first state that is not done. */
+  readonly reached: number
+  /** Whether something was found there, or the loop could not go on. */
+  readonly isBroken: boolean
+  /** Which share of the states the other threads expanded, and for which share of the time the first one had nothing to do. */
+  readonly helped: number
+  readonly waited: number
+}
 
 export class Pace {
-  /** States per millisecond. */
-  readonly #rates = { alone: 0, together: 0 }
-  #stretches = 0
+  #pause = 0
+  #until = 0
 
-  /** Whether the next stretch is to be explored together. */
-  get isTogether(): boolean {
-    const isFaster = this.#rates.together >= this.#rates.alone
-    // Both are tried at the beginning.
-    const isTrial = tuning.isPaced && this.#stretches % triedEvery === 1
-    return isTrial ? !isFaster : isFaster
+  isPausedAt(state: number): boolean {
+    return state < this.#until
   }
 
-  /** To be told how many states were explored, and how long it took. */
-  took(how: 'alone' | 'together', states: number, ms: number): void {
-    this.#stretches++
-    const rate = states / Math.max(ms, 1e-3)
-    this.#rates[how] = this.#rates[how] === 0 ? rate : (1 - weight) * this.#rates[how] + weight * rate
+  ended({ from, reached, isBroken, helped, waited }: SharedRun): void {
+    const isSlower = tuning.isPaced && waited > helped
+    const lost = isSlower ? reached - from : 0
+    this.#pause = isBroken || isSlower ? Math.min(2 * this.#pause + tuning.roundStates + lost, pauseMax) : 0
+    this.#until = reached + this.#pause
   }
 }

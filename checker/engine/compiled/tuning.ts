@@ -10,14 +10,15 @@ export const tuning: {
   hasSleepSets: boolean
   sleepBytesMin: number
   isPaced: boolean
+  isFirstAtWork: boolean
   memory: readonly number[]
   windowStates: number
   partBuckets: number
 } = {
   /** With how many states the loop takes over: in a smaller search, it would not make up for its start. */
   from: 20_000,
-  /** With how many states other threads join in, if they may: these take time to start, too. */
-  helpersFrom: 100_000,
+  /** After each so many states another thread joins in, if it may: these take time to start, too. */
+  helpersFrom: 50_000,
   /** Fewer rounds than these are left to one thread. */
   roundsMin: 4,
   /** And with how many for each list of successors, since it has to be told all of these. */
@@ -29,6 +30,8 @@ export const tuning: {
   sleepBytesMin: 2 ** 22,
   /** Whether threads that are no help are left out. */
   isPaced: true,
+  /** Whether the first thread takes rounds, too. Without it, the others take part however soon a search is over. */
+  isFirstAtWork: true,
   /** Bytes of memory, step by step. The last is all that WebAssembly can address; what nobody has touched costs nothing. */
   memory: [2 ** 29, 2 ** 32 - 2 ** 16],
   /** Where states are kept elsewhere, so many of those that are expanded next are at hand, and as many new ones may wait to be written. */

@@ -6,9 +6,10 @@
  * come by sleep sets: a step that commutes with the one taken leads to a state that is reached on the other way round, too.
  */
 
+import { CANDIDATE, EARLIER, Expansion, HASH, headAt, PARENT, TAKEN } from './heads'
 import { applied, find, findParts, published } from './maps'
 import { fourthOf, STATE, thirdOf, writeState } from './packed'
-import { entryCount, fetch, found, index, mixed, put, setStates, size, states } from './states'
+import { claimCount, entryCount, fetch, found, index, mixed, put, setStates, size, states } from './states'
 
 export * from './states'
 
@@ -23,8 +24,6 @@ declare function askCommute(a: u32, b: u32): u32
 declare function askVerdict(state: usize, id: u32): u32
 
 // Where things are.
-/** Of the states that a round has found. */
-export let parents: usize = 0
 export let parts: usize = 0
 export let partsEnd: usize = 0
 /** How far behind a part its lookups are counted: each thread has a place of its own for this. */
@@ -36,9 +35,12 @@ export let bounded: usize = 0
 /** Whether the model says where it may end. */
 export let hasEnds: u32 = 0
 export let actionWords: u32 = 0
+/** In how many states each action is enabled. Before these counts are 256 sets of the first 32 actions, each with a number of states. */
 export let enabled: usize = 0
-/** 256 sets of the first 32 actions, each with a number of states. */
-export let enabledSets: usize = 0
+/** How far the counts of one thread are from those of the next: of actions, and of lists. */
+export let enabledApart: usize = 0
+export let countersApart: usize = 0
+let counters: usize = 0
 /** Whether two outcomes commute: a byte for each pair, 1 for no and 2 for yes. */
 export let commuting: usize = 0
 export let outcomes: u32 = 0
@@ -48,29 +50,32 @@ export let stamps: usize = 0
  * or not, and of those that it commutes with. 0: there are more.
  */
 export let commutingSets: usize = 0
-// What a round works with.
+// What a round works with, one after the other.
 export let scratch: usize = 0
 export let heads: usize = 0
 export let candidates: usize = 0
-export let candidatesEnd: usize = 0
 export let steps: usize = 0
-export let stepsEnd: usize = 0
 export let lists: usize = 0
-export let listsEnd: usize = 0
+/** Of the states that it has found. */
+export let parents: usize = 0
 // Sleep sets of the states that wait, in their order: a count, and that many outcomes; or a set.
 export let sleepFrom: u32 = 0
 export let asleep: usize = 0
 export let asleepNext: usize = 0
 export let asleepEnd: usize = 0
+/** Where a thread that cannot ask notes the next pair of outcomes that it would like to know about, and where these must end. */
+export let wanted: usize = 0
+let wantedEnd: usize = 0
 
 // Counted from when the host sets them to 0.
 export let generated: u32 = 0
 export let terminal: u32 = 0
 export let cut: u32 = 0
-/** Without a use, the loads that only fetch could be left out. */
-export let fetched: u32 = 0
 /** The first state with a successor outside of the boundary, or -1. */
 export let edge: i32 = -1
+
+/** Whether the last state that could not be expanded had no room in its round. */
+export let isCrowded = false
 
 // Of a part of the successors: its map, or where its arguments are taken from: a table by value, its length, and the slot's word, shift and mask; and how
 // often it was looked up there.
@@ -81,11 +86,7 @@ export const PART: usize = 28
 const LIST: usize = 20
 const STEP: usize = 8 + 8 * WORDS
 const OPERATION: usize = 16
-// Of a state in a round: where its candidates, steps and lists end, where the next sleep set is, how many successors it has, and how many
-// of them are outside, and the set of sleeping outcomes that lead outside or nowhere.
-export const HEAD: usize = 32
-// Of a successor: its words, their hash, and the step; or the outcome, and the set of those that need not be taken there if they commute with it.
-const CANDIDATE: usize = STATE + 16
+const SETS: usize = 8 * 256
 
 const ASLEEP: u32 = 0x80000000
 
@@ -94,25 +95,34 @@ const ASLEEP: u32 = 0x80000000
  * @returns how many were expanded
  */
 export function expand(from: u32, to: u32): u32 {
-  let candidate = candidates
-  let step = steps
-  let used = lists
+  return expandInto(from, to, headAt(heads, 0), candidates, steps, lists)
+}
+
+/** The same from these places on. */
+export function expandInto(from: u32, to: u32, first: Expansion, firstCandidate: usize, firstStep: usize, firstList: usize): u32 {
+  let candidate = firstCandidate
+  let step = firstStep
+  let used = firstList
   let sleep = asleep
-  let head = heads
+  isCrowded = false
   // Variables that the host can set are read anew each time, unless they are copied.
   const all = states
   const firstPart = parts
   const lastPart = partsEnd
   const boundary = bounded
   const work = scratch
-  const candidatesMax = candidatesEnd
-  const stepsMax = stepsEnd
-  const listsMax = listsEnd
+  const candidatesMax = steps
+  const stepsMax = lists
+  const listsMax = parents
   const effectsAt = LIST + 4 * actionWords
   const firstAsleep = sleepFrom
   let marks = stamps
   const hasSets = commutingSets !== 0
-  for (let id = from; id < to; id++, head += HEAD) {
+  for (let id = from; id < to; id++) {
+    const head = headAt(changetype<usize>(first), id - from)
+    head.candidates = candidate
+    head.steps = step
+    head.lists = used
     const state = all + <usize>id * STATE
     const s0 = load<u32>(state)
     const s1 = load<u32>(state, 4)
@@ -165,7 +175,10 @@ export function expand(from: u32, to: u32): u32 {
           marks = stamps
         }
         const entries = load<u32>(list, 8)
-        if (candidate + <usize>entries * CANDIDATE > candidatesMax || step + 4 * entries > stepsMax || used === listsMax) return id - from
+        if (candidate + <usize>entries * CANDIDATE > candidatesMax || step + 4 * entries > stepsMax || used === listsMax) {
+          isCrowded = true
+          return id - from
+        }
         store<usize>(used, list)
         used += 4
         count += load<u32>(list, 4)
@@ -233,12 +246,13 @@ export function expand(from: u32, to: u32): u32 {
           }
           const hash = mixed(n0, n1, n2, n3)
           writeState(candidate, n0, n1, n2, n3)
-          store<u32>(candidate, hash, STATE)
+          store<u32>(candidate, hash, HASH)
+          if (SHARED) store<u32>(candidate, id, PARENT)
           if (hasSets) {
-            store<u32>(candidate, outcome, STATE + 4)
-            store<u64>(candidate, earlier, STATE + 8)
+            store<u32>(candidate, outcome, TAKEN)
+            store<u64>(candidate, earlier, EARLIER)
             earlier |= (<u64>1) << outcome
-          } else store<usize>(candidate, step, STATE + 4)
+          } else store<usize>(candidate, step, TAKEN)
           candidate += CANDIDATE
           store<u32>(step, outcome)
           step += 4
@@ -248,13 +262,14 @@ export function expand(from: u32, to: u32): u32 {
     if (count === 0 && hasEnds !== 0) {
       if (!isFirst || askMayEnd(state) === 0) return id - from
     }
-    store<usize>(head, candidate)
-    store<usize>(head, step, 4)
-    store<usize>(head, used, 8)
-    store<usize>(head, sleep, 12)
-    store<u32>(head, count, 16)
-    store<u32>(head, outside, 20)
-    store<u64>(head, idle, 24)
+    head.candidatesEnd = candidate
+    head.stepsEnd = step
+    head.listsEnd = used
+    head.sleepEnd = sleep
+    head.successors = count
+    head.outside = outside
+    head.idle = idle
+    if (SHARED) head.isUnjudged = false
   }
   return to - from
 }
@@ -264,45 +279,52 @@ export function expand(from: u32, to: u32): u32 {
  * found.
  * @returns how many states are done
  */
-export function settle(from: u32, count: u32, sizeMax: u32): u32 {
-  let candidate = candidates
-  let step = steps
-  let used = lists
-  let head = heads
+export function settle(from: u32, expanded: u32, sizeMax: u32): u32 {
   const before = size
   const all = KEPT ? found : states
   const table = index
   const entries = entryCount
-  const verdicts = judged
-  fetched = count > 0 ? fetch(candidates, load<usize>(heads + <usize>(count - 1) * HEAD), CANDIDATE) : 0
-  for (let i: u32 = 0; i < count; i++, head += HEAD) {
-    const end = load<usize>(head, 4)
+  fetch(candidates, headAt(heads, expanded - 1).candidatesEnd, CANDIDATE)
+  for (let i: u32 = 0; i < expanded; i++) {
+    const head = headAt(heads, i)
     let isFound = false
-    for (const last = load<usize>(head); candidate < last; candidate += CANDIDATE) {
+    for (let candidate = head.candidates, last = head.candidatesEnd; candidate < last; candidate += CANDIDATE) {
       const id = size
-      if (put(candidate, load<u32>(candidate, STATE), all, table, entries) < id) continue
+      if (put(candidate, load<u32>(candidate, HASH), all, table, entries) < id) continue
       store<u32>(parents + 4 * <usize>(id - before), from + i)
-      const state = all + <usize>id * STATE
-      if (findParts(verdicts, state) === 0 && askVerdict(state, id) !== 0) isFound = true
-      if (id < sleepFrom) continue
-      if (commutingSets !== 0) sleepWith(load<u32>(candidate, STATE + 4), load<u64>(candidate, STATE + 8) & ~load<u64>(head, 24))
-      else sleepAfter(load<usize>(candidate, STATE + 4), step, end)
+      if (isFinding(candidate, id)) isFound = true
+      if (id >= sleepFrom) noteSleep(candidate, head)
     }
-    step = end
-    use(used, load<usize>(head, 8))
-    used = load<usize>(head, 8)
-    asleep = load<usize>(head, 12)
-    const successors = load<u32>(head, 16)
-    const outside = load<u32>(head, 20)
-    generated += successors
-    if (successors === 0) terminal++
-    if (outside > 0) {
-      cut += outside
-      if (edge < 0) edge = from + i
-    }
+    count(head, from + i)
+    asleep = head.sleepEnd
     if (isFound || size >= sizeMax) return i + 1
   }
-  return count
+  return expanded
+}
+
+/** Whether a new state violates a property, or witnesses one. */
+export function isFinding(state: usize, id: u32): bool {
+  return findParts(judged, state) === 0 && askVerdict(state, id) !== 0
+}
+
+/** Counts a state that is done. */
+export function count(head: Expansion, id: u32): void {
+  use(head.lists, head.listsEnd)
+  addCounts(head.successors, head.successors === 0 ? 1 : 0, head.outside, id)
+}
+
+export function addCounts(successors: u32, ends: u32, outside: u32, firstAtEdge: i32): void {
+  generated += successors
+  terminal += ends
+  if (outside === 0) return
+  cut += outside
+  if (edge < 0) edge = firstAtEdge
+}
+
+/** Notes the sleep set of a candidate that is new. */
+export function noteSleep(candidate: usize, parent: Expansion): void {
+  if (commutingSets !== 0) sleepWith(load<u32>(candidate, TAKEN), load<u64>(candidate, EARLIER) & ~parent.idle)
+  else sleepAfter(load<usize>(candidate, TAKEN), parent.steps, parent.stepsEnd)
 }
 
 /** Notes what need not be done in a new state, which a step of its parent led to: earlier steps, and those that slept there, as far as they commute. */
@@ -320,7 +342,7 @@ function sleepAfter(taken: usize, from: usize, to: usize): void {
     const step = load<u32>(at)
     const a = step & ~ASLEEP
     let answer = <u32>load<u8>(row + a)
-    if (answer === 0) answer = askCommute(a, b)
+    if (answer === 0) answer = commutes(a, b)
     // Written in any case: whether it counts is hard to foresee for the processor.
     store<u16>(next, <u16>a)
     next += select<usize>(2, 0, answer === 2 && (at < taken || (step & ASLEEP) !== 0))
@@ -336,13 +358,37 @@ function sleepWith(taken: u32, earlier: u64): void {
     return
   }
   const sets = commutingSets + 16 * <usize>taken
-  for (let unknown = earlier & ~load<u64>(sets); unknown !== 0; unknown &= unknown - 1) {
-    const other = <u32>ctz(unknown)
-    if (askCommute(other, taken) === 2) store<u64>(sets, load<u64>(sets, 8) | ((<u64>1) << other), 8)
-    store<u64>(sets, load<u64>(sets) | ((<u64>1) << other))
-  }
+  for (let unknown = earlier & ~load<u64>(sets); unknown !== 0; unknown &= unknown - 1) commutes(<u32>ctz(unknown), taken)
   store<u64>(asleepNext, earlier & load<u64>(sets, 8))
   asleepNext += 8
+}
+
+/** Asks whether two outcomes commute: 1 for no and 2 for yes. A thread that cannot ask takes it that they do not, and leaves the question. */
+function commutes(other: u32, taken: u32): u32 {
+  if (SHARED && wantedEnd !== 0) {
+    if (wanted < wantedEnd) {
+      store<u32>(wanted, other)
+      store<u32>(wanted, taken, 4)
+      wanted += 8
+    }
+    return 1
+  }
+  const answer = askCommute(other, taken)
+  if (commutingSets === 0) return answer
+  const sets = commutingSets + 16 * <usize>taken
+  if (answer === 2) store<u64>(sets, load<u64>(sets, 8) | ((<u64>1) << other), 8)
+  store<u64>(sets, load<u64>(sets) | ((<u64>1) << other))
+  return answer
+}
+
+/** Answers a question that another thread has left, unless that was done meanwhile. */
+export function learnCommuting(other: u32, taken: u32): void {
+  if (
+    commutingSets !== 0
+      ? ((load<u64>(commutingSets + 16 * <usize>taken) >>> other) & 1) === 0
+      : load<u8>(commuting + taken * outcomes + other) === 0
+  )
+    commutes(other, taken)
 }
 
 /** Counts lists that were the answer for one state, and the actions that are enabled in it. */
@@ -367,13 +413,13 @@ function use(from: usize, to: usize): void {
 
 /** Not in the list itself: other threads that read it would have to fetch it anew each time. */
 function countUse(list: usize): void {
-  const counter = load<usize>(list)
+  const counter = load<usize>(list) + (SHARED ? counters : 0)
   store<u32>(counter, load<u32>(counter) + 1)
 }
 
-/** Counts one more state in which these of 32 actions are enabled. Neighbours have the same sets: `enabledSets` keeps some with their counts. */
+/** Counts one more state in which these of 32 actions are enabled. Neighbours have the same sets: some are kept with their counts. */
 function countActions(set: u32): void {
-  const entry = enabledSets + 8 * <usize>((set * 0x9e3779b1) >>> 24)
+  const entry = enabled - SETS + 8 * <usize>((set * 0x9e3779b1) >>> 24)
   const known = load<u32>(entry)
   if (known === set) {
     store<u32>(entry, load<u32>(entry, 4) + 1, 4)
@@ -391,10 +437,10 @@ function addSet(set: u32, states: u32, counts: usize): void {
   }
 }
 
-/** Adds the counts that `enabledSets` keeps to those of the actions. */
-export function countEnabled(): void {
-  for (let entry = enabledSets; entry < enabledSets + 8 * 256; entry += 8) {
-    addSet(load<u32>(entry), load<u32>(entry, 4), enabled)
+/** Adds the counts that are kept with sets to those of the actions, which are at this address. */
+export function countEnabled(counts: usize): void {
+  for (let entry = counts - SETS; entry < counts; entry += 8) {
+    addSet(load<u32>(entry), load<u32>(entry, 4), counts)
     store<u32>(entry, 0, 4)
   }
 }
@@ -415,37 +461,90 @@ export function skip(id: u32, found: u32): void {
   asleepNext += bytes * left
 }
 
-/** Tells other threads what they need to expand states: where things are, and how a round's place is divided. */
-export function tell(to: usize): void {
-  store<usize>(to, states)
-  store<usize>(to, index, 4)
-  store<u32>(to, entryCount, 8)
-  store<usize>(to, parts, 12)
-  store<usize>(to, partsEnd, 16)
-  store<usize>(to, operations, 20)
-  store<usize>(to, bounded, 24)
-  store<u32>(to, hasEnds, 28)
-  store<u32>(to, actionWords, 32)
-  store<usize>(to, commutingSets, 36)
-  store<u32>(to, sleepFrom, 40)
-  store<usize>(to, heads - scratch, 44)
-  store<usize>(to, candidates - scratch, 48)
-  store<usize>(to, steps - scratch, 52)
-  store<usize>(to, lists - scratch, 56)
-  store<usize>(to, parents - scratch, 60)
+/** What other threads need to know. */
+class Told {
+  states: usize = 0
+  index: usize = 0
+  entryCount: u32 = 0
+  claimCount: u32 = 0
+  parts: usize = 0
+  partsEnd: usize = 0
+  operations: usize = 0
+  judged: usize = 0
+  bounded: usize = 0
+  hasEnds: u32 = 0
+  actionWords: u32 = 0
+  enabled: usize = 0
+  enabledApart: usize = 0
+  countersApart: usize = 0
+  commutingSets: usize = 0
+  sleepFrom: u32 = 0
+  // How the place of a round is divided.
+  scratch: usize = 0
+  heads: usize = 0
+  candidates: usize = 0
+  steps: usize = 0
+  lists: usize = 0
+  parents: usize = 0
 }
 
-/** Learns what another thread has told. */
-export function learn(from: usize): void {
-  setStates(load<usize>(from), load<usize>(from, 4), load<u32>(from, 8))
-  parts = load<usize>(from, 12)
-  partsEnd = load<usize>(from, 16)
-  operations = load<usize>(from, 20)
-  bounded = load<usize>(from, 24)
-  hasEnds = load<u32>(from, 28)
-  actionWords = load<u32>(from, 32)
-  commutingSets = load<usize>(from, 36)
-  sleepFrom = load<u32>(from, 40)
+export function tell(address: usize): void {
+  const told = changetype<Told>(address)
+  told.states = states
+  told.index = index
+  told.entryCount = entryCount
+  told.claimCount = claimCount
+  told.parts = parts
+  told.partsEnd = partsEnd
+  told.operations = operations
+  told.judged = judged
+  told.bounded = bounded
+  told.hasEnds = hasEnds
+  told.actionWords = actionWords
+  told.enabled = enabled
+  told.enabledApart = enabledApart
+  told.countersApart = countersApart
+  told.commutingSets = commutingSets
+  told.sleepFrom = sleepFrom
+  told.scratch = scratch
+  told.heads = heads
+  told.candidates = candidates
+  told.steps = steps
+  told.lists = lists
+  told.parents = parents
+}
+
+export function learn(address: usize, thread: u32): void {
+  const told = changetype<Told>(address)
+  setStates(told.states, told.index, told.entryCount, told.claimCount)
+  enabled = told.enabled + <usize>thread * told.enabledApart
+  counters = <usize>thread * told.countersApart
+  parts = told.parts
+  partsEnd = told.partsEnd
+  operations = told.operations
+  judged = told.judged
+  bounded = told.bounded
+  hasEnds = told.hasEnds
+  actionWords = told.actionWords
+  commutingSets = told.commutingSets
+  sleepFrom = told.sleepFrom
+  scratch = told.scratch
+  heads = told.heads
+  candidates = told.candidates
+  steps = told.steps
+  lists = told.lists
+  parents = told.parents
+}
+
+/** Works in another place from now on, which is divided in the same way. */
+export function workIn(place: usize): void {
+  const by = place - scratch
+  scratch = place
+  heads += by
+  candidates += by
+  steps += by
+  lists += by
+  parents += by
 }
 
 /** Notes somewhere else from now on what sleeps, and how often parts are looked up. */
@@ -454,32 +553,29 @@ export function noteIn(marks: usize, counts: usize): void {
   lookups = counts - parts
 }
 
-/** Works in the place of a round from now on, which is divided as was told, and begins with these sleep sets. */
-export function workIn(round: usize, told: usize, sleep: usize): void {
-  scratch = round
-  asleep = sleep
-  heads = round + load<usize>(told, 44)
-  candidates = round + load<usize>(told, 48)
-  steps = round + load<usize>(told, 52)
-  lists = round + load<usize>(told, 56)
-  candidatesEnd = steps
-  stepsEnd = lists
-  listsEnd = round + load<usize>(told, 60)
-  // As if a state came before the first, for `goOnAfter`.
-  const head = heads - HEAD
-  store<usize>(head, candidates)
-  store<usize>(head, steps, 4)
-  store<usize>(head, lists, 8)
-  store<usize>(head, asleep, 12)
+/** Counts anew, and writes sleep sets and questions somewhere else from now on, by this table of which outcomes commute. */
+export function storeIn(sleep: usize, sleepEnd: usize, pairs: usize, pairsEnd: usize, table: usize, rows: u32): void {
+  generated = terminal = cut = 0
+  edge = -1
+  asleepNext = sleep
+  asleepEnd = sleepEnd
+  wanted = pairs
+  wantedEnd = pairsEnd
+  commuting = table
+  outcomes = rows
 }
 
-/** Goes on in a round after the state with this head. */
-export function goOnAfter(head: usize): void {
-  heads = head + HEAD
-  candidates = load<usize>(head)
-  steps = load<usize>(head, 4)
-  lists = load<usize>(head, 8)
-  asleep = load<usize>(head, 12)
+/** Adds sleep sets that another thread has written; they end at 0 if it had no room for them. */
+export function appendSleep(from: usize, to: usize): void {
+  if (to === 0 || asleepNext + (to - from) > asleepEnd) sleepFrom = u32.MAX_VALUE
+  if (sleepFrom === u32.MAX_VALUE) return
+  memory.copy(asleepNext, from, to - from)
+  asleepNext += to - from
+}
+
+/** Goes on with the sleep set at an address. */
+export function sleepAt(address: usize): void {
+  asleep = address
 }
 
 /** Passes over the sleep sets of some states. */

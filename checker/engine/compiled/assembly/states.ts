@@ -16,6 +16,10 @@ export let index: usize = 0
 export let size: u32 = 0
 /** Of the index. */
 export let entryCount: u32 = 0
+/** So many numbers after those of states stand for candidates, see `claims.ts`. */
+export let claimCount: u32 = 0
+/** Without a use, the loads that only fetch could be left out. */
+export let fetched: u32 = 0
 
 export function mixed(a: u32, b: u32, c: u32, d: u32): u32 {
   let hash = a * 0x9e3779b1
@@ -34,25 +38,31 @@ export function mixed(a: u32, b: u32, c: u32, d: u32): u32 {
   return hash ^ (hash >>> 16)
 }
 
-function homeOf(hash: u32, entries: u32): u32 {
+export function homeOf(hash: u32, entries: u32): u32 {
   return <u32>((<u64>hash * <u64>entries) >>> 32)
 }
 
-function after(at: u32, entries: u32): u32 {
+export function after(at: u32, entries: u32): u32 {
   return at + 1 === entries ? 0 : at + 1
 }
 
 /** An entry without its number. What is left of any other entry when this is taken from it is too large to be one. */
-function tagOf(hash: u32, entries: u32): u32 {
-  return hash << (32 - clz(entries))
+export function tagOf(hash: u32, entries: u32): u32 {
+  return hash << (32 - clz(SHARED ? entries + claimCount : entries))
+}
+
+/** The number in the entry at an address. */
+export function numberAt(place: usize): u32 {
+  return (load<u32>(place) & (tagOf(1, entryCount) - 1)) - 1
 }
 
 /** Reads what storing some states will need, all at once, so that the processor fetches it at the same time. Their hashes follow their words. */
-export function fetch(from: usize, to: usize, step: usize): u32 {
+export function fetch(from: usize, to: usize, step: usize): void {
   let touched: u32 = 0
   if (KEPT) {
     for (let at = from; at < to; at += step) touched ^= fetchPart(spread(load<u32>(at, STATE)))
-    return touched
+    fetched = touched
+    return
   }
   const entries = entryCount
   for (let at = from; at < to; at += step) touched ^= load<u32>(index + 4 * homeOf(load<u32>(at, STATE), entries))
@@ -62,7 +72,7 @@ export function fetch(from: usize, to: usize, step: usize): u32 {
     const id = (entry ^ tagOf(hash, entries)) - 1
     if (entry !== 0 && id < entries) touched ^= load<u32>(states + <usize>id * STATE)
   }
-  return touched
+  fetched = touched
 }
 
 /** The number of the state at an address, which has this hash, or -1. */
@@ -144,26 +154,27 @@ export function clearIndex(from: u32, to: u32): void {
 }
 
 /** Enters some states into the index, which does not have them. Other threads may enter others meanwhile. */
-export function indexStates(from: u32, to: u32): u32 {
+export function indexStates(from: u32, to: u32): void {
   const table = index
   const all = states
   const entries = entryCount
+  const shift = ctz(tagOf(1, entries))
   let touched: u32 = 0
   for (let id = from; id < to; ) {
     const end = min(to, id + 64)
-    // An atomic change waits for its entry, so these are fetched together before.
-    if (SHARED) for (let one = id; one < end; one++) touched ^= load<u32>(table + 4 * homeOf(hashAt(all + <usize>one * STATE), entries))
+    // Fetched together, since entering one has to wait for its place.
+    for (let one = id; one < end; one++) touched ^= load<u32>(table + 4 * homeOf(hashAt(all + <usize>one * STATE), entries))
     for (; id < end; id++) {
       const hash = hashAt(all + <usize>id * STATE)
       let at = homeOf(hash, entries)
-      while (!claim(table + 4 * at, tagOf(hash, entries) | (id + 1))) at = after(at, entries)
+      while (!occupy(table + 4 * at, (hash << shift) | (id + 1))) at = after(at, entries)
     }
   }
-  return touched
+  fetched = touched
 }
 
 /** Writes an entry if its place is free. */
-function claim(place: usize, entry: u32): bool {
+function occupy(place: usize, entry: u32): bool {
   if (load<u32>(place) !== 0) return false
   if (SHARED) return atomic.cmpxchg<u32>(place, 0, entry) === 0
   store<u32>(place, entry)
@@ -183,8 +194,13 @@ export function enterAll(from: usize, count: u32): u32 {
   return touched
 }
 
-export function setStates(all: usize, table: usize, entries: u32): void {
+export function setStates(all: usize, table: usize, entries: u32, claims: u32): void {
   states = all
   index = table
   entryCount = entries
+  claimCount = claims
+}
+
+export function resize(count: u32): void {
+  size = count
 }

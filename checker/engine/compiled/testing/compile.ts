@@ -22,8 +22,8 @@ export const keptBytes: Readonly<Record<number, string>> = ${record((words) => c
 /** \`assembly/visited.ts\`, which knows those states. */
 export const visitedBytes: Readonly<Record<number, string>> = ${record((words) => compile('visited.ts', words, ['KEPT'], ['--importTable']))}
 
-/** \`assembly/ahead.ts\`, for several. */
-export const sharedBytes: Readonly<Record<number, string>> = ${record((words) => compile('ahead.ts', words, ['SHARED'], shared))}
+/** \`assembly/together.ts\`, for several. */
+export const sharedBytes: Readonly<Record<number, string>> = ${record((words) => compile('together.ts', words, ['SHARED'], shared))}
 `
 }
 

@@ -1,0 +1,63 @@
+/**
+ * What several threads gain. Two cores are seldom worth twice as much as one, since they share memory and caches: so two threads are held against two
+ * searches at once, which share nothing else. Everything is measured in turn, and medians are told.
+ */
+import { availableParallelism } from 'node:os'
+import { child, childLater } from './child.ts'
+import type { Measurement } from './measure.ts'
+import { median } from './statistics.ts'
+import { print } from './table.ts'
+import { workloads } from './workloads.ts'
+
+export interface WorkersFigures {
+  readonly title: string
+  readonly threads: readonly { readonly workers: number; readonly seconds: number; readonly cpuSeconds: number }[]
+  /** Of each of two searches at once. */
+  readonly pairSeconds: number
+  /** What two threads get done, as a share of what these do: the median, and that of each turn. */
+  readonly share: number
+  readonly shares: readonly number[]
+}
+
+export async function benchWorkers(smoke: boolean, turns: number = smoke ? 1 : 9): Promise<WorkersFigures[]> {
+  const figures: WorkersFigures[] = []
+  for (const workload of smoke ? ['raft'] : ['two-phase-commit, 9', 'raft']) figures.push(await measure(workload, smoke, turns))
+  console.log()
+  print(
+    ['workload', 'workers', 'seconds', 'cpu s'],
+    figures.flatMap(({ title, threads }) =>
+      threads.map(({ workers, seconds, cpuSeconds }) => [title, `${workers}`, seconds.toFixed(2), cpuSeconds.toFixed(2)]),
+    ),
+  )
+  for (const { title, pairSeconds, share, shares } of figures) {
+    const range = `${Math.min(...shares).toFixed(2)} to ${Math.max(...shares).toFixed(2)}`
+    console.log(
+      `${title}: two searches at once take ${pairSeconds.toFixed(2)} s; two workers get ${share.toFixed(2)} of that done (${range}).`,
+    )
+  }
+  return figures
+}
+
+async function measure(workload: string, smoke: boolean, turns: number): Promise<WorkersFigures> {
+  const title = workloads(smoke)[workload]?.title ?? workload
+  process.stderr.write(`${title}, with workers ...\n`)
+  const counts = [...new Set([1, 2, availableParallelism()])]
+  const argsOf = (workers: number): string[] => [workload, 'engine', `${smoke}`, `${workers}`]
+  const runs: Measurement[][] = counts.map(() => [])
+  const pairs: number[] = []
+  for (let turn = 0; turn < turns; turn++) {
+    for (const [i, workers] of counts.entries()) runs[i]?.push(child('measure.ts', argsOf(workers)))
+    const [one, other] = await Promise.all([
+      childLater<Measurement>('measure.ts', argsOf(1)),
+      childLater<Measurement>('measure.ts', argsOf(1)),
+    ])
+    pairs.push((one.seconds + other.seconds) / 2)
+  }
+  const shares = pairs.map((seconds, turn) => seconds / 2 / (runs[1]?.[turn]?.seconds ?? Number.NaN))
+  const threads = runs.map((each, i) => ({
+    workers: counts[i] as number,
+    seconds: median(each.map(({ seconds }) => seconds)),
+    cpuSeconds: median(each.map(({ cpuSeconds }) => cpuSeconds)),
+  }))
+  return { title, threads, pairSeconds: median(pairs), share: median(shares), shares }
+}

@@ -1,0 +1,84 @@
+/**
+ * Several threads at the index. A candidate that is not among the states claims an entry, which then tells where the candidate is. Of those that are the
+ * same state, the first in the order of the search keeps it, whichever came first in time. So the same ones are new as with one thread.
+ */
+import { HASH, HELD, PARENT } from './heads'
+import { fourthOf, isAt, STATE, thirdOf } from './packed'
+import { after, claimCount, entryCount, homeOf, index, indexStates, numberAt, states, tagOf } from './states'
+
+/** What `claim` gives for a candidate that is not new, and for one that has taken the entry from no other. */
+export const KNOWN: usize = 0
+export const FREE: usize = 1
+
+/**
+ * @param first the address from which claims count
+ * @returns `KNOWN`, `FREE`, or the candidate that has lost its claim to this one
+ */
+export function claim(candidate: usize, first: usize): usize {
+  const entries = entryCount
+  const hash = load<u32>(candidate, HASH)
+  const tag = tagOf(hash, entries)
+  const w0 = load<u32>(candidate)
+  const w1 = load<u32>(candidate, 4)
+  const w2 = thirdOf(candidate)
+  const w3 = fourthOf(candidate)
+  let at = homeOf(hash, entries)
+  while (true) {
+    const place = index + 4 * at
+    const entry = atomic.load<u32>(place)
+    const id = (entry ^ tag) - 1
+    let rival = FREE
+    if (entry !== 0) {
+      let isSame = id < entries && isAt(states + <usize>id * STATE, w0, w1, w2, w3)
+      let isLater = true
+      if (id - entries < claimCount) {
+        rival = first + 4 * <usize>(id - entries)
+        isSame = isCandidate(rival, w0, w1, w2, w3)
+        const parent = load<u32>(candidate, PARENT)
+        const other = atomic.load<u32>(rival + PARENT)
+        isLater = parent > other || (parent === other && candidate > rival)
+        // The rival may have been stored meanwhile, and its place used again.
+        if (atomic.load<u32>(place) !== entry) continue
+      }
+      if (!isSame) {
+        at = after(at, entries)
+        continue
+      }
+      if (isLater) {
+        store<usize>(candidate, 0, HELD)
+        return KNOWN
+      }
+    }
+    store<usize>(candidate, place, HELD)
+    if (atomic.cmpxchg<u32>(place, entry, tag | (entries + <u32>((candidate - first) >> 2) + 1)) !== entry) continue
+    if (rival !== FREE) store<usize>(rival, 0, HELD)
+    return rival
+  }
+}
+
+/** As `isAt`, but read before anything that is read after it. */
+function isCandidate(address: usize, a: u32, b: u32, c: u32, d: u32): bool {
+  return (
+    atomic.load<u32>(address) === a &&
+    atomic.load<u32>(address, 4) === b &&
+    (WORDS < 3 || atomic.load<u32>(address, 8) === c) &&
+    (WORDS < 4 || atomic.load<u32>(address, 12) === d)
+  )
+}
+
+/** Makes the entry that a candidate holds tell its number, once the state is there. */
+export function confirm(candidate: usize, id: u32): void {
+  atomic.store<u32>(load<usize>(candidate, HELD), tagOf(load<u32>(candidate, HASH), entryCount) | (id + 1))
+}
+
+/** Takes back the claim of a candidate, if it is still there. No other thread may be at work. */
+export function withdraw(candidate: usize): void {
+  const place = load<usize>(candidate, HELD)
+  if (place === 0 || load<u32>(place) === 0 || numberAt(place) < entryCount) return
+  // The states after it are entered anew, since they would not be found beyond a gap.
+  for (let at = <u32>((place - index) >> 2); load<u32>(index + 4 * at) !== 0; at = after(at, entryCount)) {
+    const id = numberAt(index + 4 * at)
+    store<u32>(index + 4 * at, 0)
+    if (id < entryCount) indexStates(id, id + 1)
+  }
+}

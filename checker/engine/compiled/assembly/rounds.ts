@@ -1,0 +1,255 @@
+/**
+ * What is done with a round where several threads search. Any thread expands it, as far as everything is known, and claims what may be new. The first
+ * thread reviews it where something was not known. The thread that expanded it stores its new states.
+ */
+import { claim, confirm, FREE, KNOWN, withdraw } from './claims'
+import { CANDIDATE, Expansion, HELD, headAt, PARENT } from './heads'
+import { findParts } from './maps'
+import { fourthOf, STATE, thirdOf, writeState } from './packed'
+import {
+  asleep,
+  asleepNext,
+  candidates,
+  commuting,
+  count,
+  cut,
+  edge,
+  expandInto,
+  generated,
+  heads,
+  isFinding,
+  judged,
+  lists,
+  noteIn,
+  noteSleep,
+  outcomes,
+  PART,
+  parents,
+  parts,
+  partsEnd,
+  passSleep,
+  sleepAt,
+  sleepFrom,
+  steps,
+  storeIn,
+  terminal,
+  wanted,
+  workIn,
+} from './search'
+import { fetch, states } from './states'
+
+export class SharedRound {
+  /** Its number, and how far it has come, see `together.ts`. */
+  stage: u32 = 0
+  /** How many of its claims others have taken; these count it. */
+  lost: u32 = 0
+  won: u32 = 0
+  /** Its states: fewer than were planned if the search cannot go on after them. */
+  from: u32 = 0
+  count: u32 = 0
+  planned: u32 = 0
+  /** Where the sleep set of the first one is. */
+  sleep: usize = 0
+  /** Where there is room for more. */
+  candidatesEnd: usize = 0
+  stepsEnd: usize = 0
+  listsEnd: usize = 0
+  /** How many candidates it has. */
+  reserved: u32 = 0
+  /** Whether nothing has to be asked. */
+  isPlain: bool = false
+  /** Whether something was found in its last state. */
+  isFinal: bool = false
+  // From when it is numbered: its new states, and what is known by then of which steps commute.
+  first: u32 = 0
+  found: u32 = 0
+  commuting: usize = 0
+  outcomes: u32 = 0
+  // From when it is stored.
+  generated: u32 = 0
+  terminal: u32 = 0
+  cut: u32 = 0
+  edge: i32 = 0
+  parents: usize = 0
+  /** 0 if the sleep sets of its new states had no room. */
+  asleepEnd: usize = 0
+  wantedEnd: usize = 0
+}
+
+// The place of a round. Its first half is divided as that of a single thread. The second has the round itself, pairs of outcomes of which it is not
+// known whether they commute, a mark for each outcome that `knowledge.ts` allows, how often parts were looked up, and the sleep sets of new states.
+export const PLACE: usize = 2 ** 20
+const ROUND: usize = PLACE / 2
+export const WANTED: usize = ROUND + 256
+const MARKS: usize = WANTED + 2 ** 12
+const LOOKUPS: usize = MARKS + 4 * 2 ** 11
+export const SLEEP: usize = LOOKUPS + 2 ** 16
+
+/** The first of the places. */
+export let rounds: usize = 0
+
+/** How many states there would be if all candidates were new, and how many there may be. */
+export const RESERVED: usize = 512
+export const RESERVED_MAX: usize = 516
+
+/** Stands for the number of successors of a state that was left out. */
+const UNKNOWN: u32 = u32.MAX_VALUE
+const NO_ROOM: i32 = -1
+
+export function roundIn(place: usize): SharedRound {
+  return changetype<SharedRound>(place + ROUND)
+}
+
+export function placeOf(round: SharedRound): usize {
+  return changetype<usize>(round) - ROUND
+}
+
+/** Expands states whose sleep sets are the next. Those of which something is not known are left out. */
+export function expandRound(round: SharedRound, from: u32, to: u32): void {
+  const place = placeOf(round)
+  workIn(place)
+  noteIn(place + MARKS, place + LOOKUPS)
+  memory.fill(place + LOOKUPS, 0, partsEnd - parts)
+  round.lost = round.won = round.reserved = 0
+  round.from = from
+  round.count = round.planned = to - from
+  round.sleep = asleep
+  round.candidatesEnd = candidates
+  round.stepsEnd = steps
+  round.listsEnd = lists
+  round.isPlain = true
+  round.isFinal = false
+  for (let id = from; id < to; id++) {
+    const done = takeIn(round, id, to)
+    if (done === NO_ROOM) {
+      round.count = id - from
+      passSleep(id, to)
+      return
+    }
+    id += done
+    if (id === to) return
+    passSleep(id, id + 1)
+    const head = headAt(heads, id - from)
+    head.successors = UNKNOWN
+    head.sleepEnd = asleep
+    round.isPlain = false
+  }
+}
+
+/** Expands states as `expand` does, and claims their successors. Returns how many, or `NO_ROOM`. */
+function takeIn(round: SharedRound, from: u32, to: u32): i32 {
+  const first = headAt(heads, from - round.from)
+  const done = expandInto(from, to, first, round.candidatesEnd, round.stepsEnd, round.listsEnd)
+  if (done === 0) return 0
+  const last = headAt(heads, from - round.from + done - 1)
+  const more = <u32>((last.candidatesEnd - first.candidates) / CANDIDATE)
+  if (atomic.add<u32>(RESERVED, more) + more > load<u32>(RESERVED_MAX)) {
+    atomic.sub<u32>(RESERVED, more)
+    return NO_ROOM
+  }
+  round.reserved += more
+  round.candidatesEnd = last.candidatesEnd
+  round.stepsEnd = last.stepsEnd
+  round.listsEnd = last.listsEnd
+  sleepAt(last.sleepEnd)
+  fetch(first.candidates, last.candidatesEnd, CANDIDATE)
+  claimAll(round, first.candidates, last.candidatesEnd)
+  return done
+}
+
+/** Those that win are listed where their parents will be. */
+function claimAll(round: SharedRound, from: usize, to: usize): void {
+  let winner = parents + 4 * <usize>round.won
+  for (let candidate = from; candidate < to; candidate += CANDIDATE) {
+    const loser = claim(candidate, rounds)
+    if (loser === KNOWN) continue
+    if (loser !== FREE) atomic.add<u32>(changetype<usize>(roundIn(loser - ((loser - rounds) % PLACE))), 1, offsetof<SharedRound>('lost'))
+    store<usize>(winner, candidate)
+    winner += 4
+    if (findParts(judged, candidate) !== 0) continue
+    parentOf(candidate, round).isUnjudged = true
+    round.isPlain = false
+  }
+  round.won = <u32>((winner - parents) >> 2)
+}
+
+function parentOf(candidate: usize, round: SharedRound): Expansion {
+  return headAt(heads, load<u32>(candidate, PARENT) - round.from)
+}
+
+/** Tells a round the number of its first new state, when all before it have theirs. It ends where `settle` would. */
+export function numberRound(round: SharedRound, first: u32, sizeMax: u32): void {
+  const place = placeOf(round)
+  for (let part = parts, counts = place + LOOKUPS; part < partsEnd; part += PART, counts += PART)
+    store<u32>(part, load<u32>(part, 24) + load<u32>(counts), 24)
+  round.first = first
+  round.found = round.won - round.lost
+  if (!round.isPlain || first + round.found >= sizeMax) review(round, sizeMax)
+  atomic.sub<u32>(RESERVED, round.reserved - round.found)
+  round.commuting = commuting
+  round.outcomes = outcomes
+}
+
+/** Asks what was not known, in the order of the search, and lists the winners anew. */
+function review(round: SharedRound, sizeMax: u32): void {
+  workIn(placeOf(round))
+  let id = round.first
+  for (let i: u32 = 0; i < round.count; i++) {
+    const head = headAt(heads, i)
+    if (head.successors === UNKNOWN && !makeUp(round, i)) {
+      round.count = i
+      break
+    }
+    for (let candidate = head.candidates; candidate < head.candidatesEnd; candidate += CANDIDATE) {
+      if (load<usize>(candidate, HELD) === 0) continue
+      if (head.isUnjudged && isFinding(candidate, id)) round.isFinal = true
+      store<usize>(parents + 4 * <usize>(id++ - round.first), candidate)
+    }
+    if (id >= sizeMax) round.isFinal = true
+    if (round.isFinal) round.count = i + 1
+  }
+  round.won = round.found = id - round.first
+}
+
+/** Expands a state that was left out, and as many of those after it as need no question. Returns whether it could. */
+function makeUp(round: SharedRound, first: u32): bool {
+  let end = first + 1
+  while (end < round.count && headAt(heads, end).successors === UNKNOWN) end++
+  sleepAt(first === 0 ? round.sleep : headAt(heads, first - 1).sleepEnd)
+  return takeIn(round, round.from + first, round.from + end) > 0
+}
+
+/** Stores the new states of a round that is numbered. Their parents and sleep sets stay in its place. */
+export function storeRound(round: SharedRound): void {
+  const place = placeOf(round)
+  workIn(place)
+  storeIn(place + SLEEP, place + PLACE, place + WANTED, place + MARKS, round.commuting, round.outcomes)
+  let id = round.first
+  for (let winner = parents; winner < parents + 4 * <usize>round.won; winner += 4) {
+    const at = load<usize>(winner)
+    if (load<usize>(at, HELD) === 0) continue
+    writeState(states + <usize>id * STATE, load<u32>(at), load<u32>(at, 4), thirdOf(at), fourthOf(at))
+    confirm(at, id)
+    store<u32>(parents + 4 * <usize>(id - round.first), load<u32>(at, PARENT))
+    if (id++ >= sleepFrom) noteSleep(at, parentOf(at, round))
+  }
+  for (let i: u32 = 0; i < round.count; i++) count(headAt(heads, i), round.from + i)
+  round.generated = generated
+  round.terminal = terminal
+  round.cut = cut
+  round.edge = edge
+  round.parents = parents
+  round.asleepEnd = sleepFrom === u32.MAX_VALUE ? 0 : asleepNext
+  round.wantedEnd = wanted
+}
+
+/** Where the sleep set of the state after a round is. */
+export function sleepAfterRound(round: SharedRound, headsAt: usize): usize {
+  return round.count === 0 ? round.sleep : headAt(placeOf(round) + headsAt, round.count - 1).sleepEnd
+}
+
+/** Takes back the claims of a round that were not confirmed. No other thread may be at work. */
+export function abandon(round: SharedRound): void {
+  workIn(placeOf(round))
+  for (let candidate = candidates; candidate < round.candidatesEnd; candidate += CANDIDATE) withdraw(candidate)
+}

@@ -1,0 +1,277 @@
+/**
+ * Several threads at a stretch of one level. Each takes the next round, expands it and claims what is new. The first thread gives the rounds their
+ * numbers in order, which takes it next to nothing unless the model has to be asked; then each thread stores its own, and the first one accepts
+ * them. There are no locks, and nobody waits for a round of another while it has a free place. The threads also make a larger index together.
+ */
+import {
+  abandon,
+  expandRound,
+  numberRound,
+  PLACE,
+  placeOf,
+  RESERVED,
+  RESERVED_MAX,
+  roundIn,
+  rounds,
+  SharedRound,
+  SLEEP,
+  sleepAfterRound,
+  storeRound,
+  WANTED,
+} from './rounds'
+import { addCounts, appendSleep, asleep, heads, learn, learnCommuting, parents, passSleep, scratch, sleepAt, tell, workIn } from './search'
+import { clearIndex, indexStates, move, resize, size } from './states'
+
+export { rounds } from './rounds'
+export * from './search'
+
+/** The number of this thread and of its team, and how many places each thread has. */
+export let thread: u32 = 0
+export let team: u32 = 0
+export let placesEach: u32 = 0
+
+// What the threads tell each other, at the start of the memory. Rounds are numbered on from stretch to stretch, so that none is taken for another.
+/** The next round that nobody has begun, the first that nobody may begin, and how many need nothing more of their threads but to be stored. */
+const BEGUN: usize = 256
+const LIMIT: usize = 260
+const ENDED: usize = 264
+// Two bells, each a word that is waited for and how many do so: for the first thread, and for the others. Threads wait in JavaScript: in Node 20, a loop
+// that waited in WebAssembly went on with other values in its variables.
+const FIRST_BELL: usize = 384
+const OTHERS_BELL: usize = 448
+/** The team whose turn it is: threads of an earlier one may take a while to end. */
+const TEAM: usize = 640
+const STRETCH: usize = 644
+const TOLD: usize = 768
+/** The places of the rounds at hand, by the ends of their numbers. */
+const AT_HAND: usize = 1024
+const AT_HAND_MAX: u32 = 256
+
+class Stretch {
+  task: u32 = 0
+  /** Its first round, and its states, entries or bytes: all, and those of one round. */
+  first: u32 = 0
+  from: u32 = 0
+  to: u32 = 0
+  each: u32 = 0
+  /** Where its sleep sets begin, or how far its bytes move. */
+  offset: usize = 0
+  /** With more states than these, no round is begun. */
+  room: u32 = 0
+}
+
+const EXPANDING: u32 = 0
+const CLEARING: u32 = 1
+const INDEXING: u32 = 2
+const MOVING: u32 = 3
+
+// How far a round has come.
+const DONE: u32 = 0
+const CLAIMED: u32 = 1
+const NUMBERED: u32 = 2
+const STORED: u32 = 3
+
+// Of the first thread: the next round to number and to accept, and the first that was not begun, once that is certain.
+let numbered: u32 = 0
+let accepted: u32 = 0
+let last: u32 = 0
+let isShut = false
+/** The number of the next new state, and with how many the stretch ends. */
+let nextState: u32 = 0
+let sizeMax: u32 = 0
+/** Where it works by itself, and the sleep set that it would go on with. */
+let own: usize = 0
+let ownSleep: usize = 0
+/** The round after which the stretch has ended early, if it has. */
+let broken: usize = 0
+/** The first state that is not accepted yet. */
+export let reached: u32 = 0
+
+// Of the others: the stretch that they are in, and the state whose sleep set is the next.
+let lastStretch: u32 = u32.MAX_VALUE
+let passed: u32 = 0
+/** Counted from when the host sets it to 0. */
+export let expanded: u32 = 0
+
+function stretch(): Stretch {
+  return changetype<Stretch>(STRETCH)
+}
+
+/** Lets all threads expand states of one level. Until `close`, nothing that they read may move. */
+export function open(from: u32, to: u32, each: u32, states: u32, room: u32, roomMax: u32): void {
+  own = scratch
+  ownSleep = asleep
+  broken = 0
+  reached = from
+  nextState = size
+  sizeMax = states
+  stretch().room = room
+  store<u32>(RESERVED, size)
+  store<u32>(RESERVED_MAX, roomMax)
+  begin(EXPANDING, from, to, each, asleep)
+}
+
+export function openClearing(from: u32, to: u32): void {
+  begin(CLEARING, from, to, 2 ** 16, 0)
+}
+
+export function openIndexing(from: u32, to: u32): void {
+  begin(INDEXING, from, to, 2 ** 13, 0)
+}
+
+/** For bytes that move to where none of them is. */
+export function openMoving(to: usize, from: usize, bytes: u32): void {
+  begin(MOVING, <u32>from, <u32>from + bytes, 2 ** 17, to - from)
+}
+
+function begin(task: u32, from: u32, to: u32, each: u32, offset: usize): void {
+  const next = stretch()
+  tell(TOLD)
+  numbered = accepted = atomic.load<u32>(BEGUN)
+  isShut = false
+  next.task = task
+  next.first = numbered
+  next.from = from
+  next.to = to
+  next.each = each
+  next.offset = offset
+  atomic.store<u32>(TEAM, team)
+  atomic.store<u32>(LIMIT, numbered + (to - from + each - 1) / each)
+  ring(OTHERS_BELL)
+}
+
+/** Numbers the next round, if it is ready. */
+export function numberNext(): bool {
+  if (isShut || !hasCome(numbered, CLAIMED)) return false
+  const round = roundOf(numbered)
+  numberRound(round, nextState, sizeMax)
+  workIn(own)
+  nextState += round.found
+  if (round.isFinal || round.count < round.planned) {
+    broken = placeOf(round)
+    shut()
+  }
+  advance(round, numbered++, NUMBERED)
+  ring(OTHERS_BELL)
+  return true
+}
+
+/** Makes the next round part of the search, if it is stored. The parents of its new states are then where `settle` leaves them. */
+export function acceptNext(): bool {
+  if (!hasCome(accepted, STORED)) return false
+  const round = roundOf(accepted)
+  const place = placeOf(round)
+  memory.copy(parents, round.parents, 4 * <usize>round.found)
+  resize(round.first + round.found)
+  addCounts(round.generated, round.terminal, round.cut, round.edge)
+  appendSleep(place + SLEEP, round.asleepEnd)
+  for (let pair = place + WANTED; pair < round.wantedEnd; pair += 8) learnCommuting(load<u32>(pair), load<u32>(pair, 4))
+  ownSleep = sleepAfterRound(round, heads - scratch)
+  reached = round.from + round.count
+  advance(round, accepted++, DONE)
+  ring(OTHERS_BELL)
+  return true
+}
+
+/** Whether the stretch goes no further. */
+export function isOver(): bool {
+  if (stretch().task !== EXPANDING) return atomic.load<u32>(ENDED) === load<u32>(LIMIT)
+  return isShut || (accepted === atomic.load<u32>(BEGUN) && (accepted === load<u32>(LIMIT) || size > stretch().room))
+}
+
+/** Lets nobody begin anything more. */
+export function shut(): void {
+  if (isShut) return
+  isShut = true
+  atomic.store<u32>(LIMIT, 0)
+  // Whoever is about to begin a round finds that it has been begun.
+  last = atomic.add<u32>(BEGUN, 1)
+  atomic.add<u32>(ENDED, 1)
+}
+
+/** Whether nobody is at work, after `shut`. */
+export function isQuiet(): bool {
+  return accepted === numbered && atomic.load<u32>(ENDED) === atomic.load<u32>(BEGUN)
+}
+
+/** Gives up the rounds that were not numbered, when all is quiet. Returns whether the stretch was broken off. */
+export function close(): bool {
+  if (broken !== 0) abandon(roundIn(broken))
+  for (let number = numbered; number < last; number++) {
+    abandon(roundOf(number))
+    advance(roundOf(number), number, DONE)
+  }
+  workIn(own)
+  sleepAt(ownSleep)
+  return broken !== 0
+}
+
+/** Stores a round of this thread, or begins the next one. Returns whether there was anything to do. */
+export function work(): bool {
+  let free: usize = 0
+  // The first of the places that are free, since that is most likely to be in the processor's caches.
+  for (let number = placesEach; number > 0; number--) {
+    const place = rounds + <usize>(thread * placesEach + number - 1) * PLACE
+    const stage = atomic.load<u32>(changetype<usize>(roundIn(place)))
+    if ((stage & 3) === DONE) free = place
+    if ((stage & 3) !== NUMBERED || atomic.load<u32>(TEAM) !== team) continue
+    learn(TOLD, thread)
+    storeRound(roundIn(place))
+    advance(roundIn(place), stage >>> 2, STORED)
+    ring(FIRST_BELL)
+    return true
+  }
+  if (free === 0) return false
+  let number: u32
+  do {
+    number = atomic.load<u32>(BEGUN)
+    if (number >= atomic.load<u32>(LIMIT) || atomic.load<u32>(TEAM) !== team) return false
+    if (stretch().task === EXPANDING && atomic.load<u32>(RESERVED) > stretch().room) return false
+  } while (atomic.cmpxchg<u32>(BEGUN, number, number + 1) !== number)
+  learn(TOLD, thread)
+  perform(number, free)
+  atomic.add<u32>(ENDED, 1)
+  ring(FIRST_BELL)
+  return true
+}
+
+function perform(number: u32, place: usize): void {
+  const now = stretch()
+  const from = now.from + (number - now.first) * now.each
+  const to = from + min(now.to - from, now.each)
+  if (now.task === CLEARING) clearIndex(from, to)
+  else if (now.task === INDEXING) indexStates(from, to)
+  else if (now.task === MOVING) move(<usize>from + now.offset, from, to - from)
+  else {
+    if (now.first !== lastStretch) {
+      lastStretch = now.first
+      passed = now.from
+      sleepAt(now.offset)
+    }
+    passSleep(passed, from)
+    passed = to
+    expanded += to - from
+    expandRound(roundIn(place), from, to)
+    atomic.store<usize>(AT_HAND + 4 * (number % AT_HAND_MAX), place)
+    advance(roundIn(place), number, CLAIMED)
+  }
+}
+
+function roundOf(number: u32): SharedRound {
+  return roundIn(atomic.load<usize>(AT_HAND + 4 * (number % AT_HAND_MAX)))
+}
+
+function hasCome(number: u32, stage: u32): bool {
+  const round = roundOf(number)
+  return placeOf(round) !== 0 && atomic.load<u32>(changetype<usize>(round)) === 4 * number + stage
+}
+
+function advance(round: SharedRound, number: u32, stage: u32): void {
+  atomic.store<u32>(changetype<usize>(round), 4 * number + stage)
+}
+
+function ring(bell: usize): void {
+  if (atomic.load<u32>(bell, 4) === 0) return
+  atomic.add<u32>(bell, 1)
+  atomic.notify(bell)
+}
