@@ -194,6 +194,61 @@ it.each([
   expect(JSON.stringify(found.states) === JSON.stringify(expected.states)).toBe(true)
 })
 
+it('goes on with the sleep sets of many outcomes where states are packed anew', () => {
+  const late = defineModel({
+    name: 'late',
+    about: 'Two steps that do not commute, many others, and a slot that needs more bits late',
+    state: () => ({ a: cell(false as boolean), b: cell(false as boolean), last: cell(0), dial: cell(0), time: cell(0), phase: cell(0) }),
+    actions: (on) => {
+      const mark = (last: number) =>
+        on.action({
+          when: (s) => s.dial === 0 && s.last === 0,
+          then: (s) => {
+            s.last = last
+          },
+        })
+      const raise = (flag: 'a' | 'b', last: number) =>
+        on.action({
+          when: (s) => s.dial === 0 && !s[flag],
+          then: (s) => {
+            s[flag] = true
+            s.last = last
+          },
+        })
+      return {
+        first: mark(9),
+        a: raise('a', 1),
+        other: mark(8),
+        b: raise('b', 2),
+        turn: on.action({
+          each: ids(150),
+          when: (s) => s.last === 0,
+          then: (s, to) => {
+            s.dial = to
+          },
+        }),
+        tick: on.action({
+          when: (s) => s.last === 0 && s.time < 1100,
+          then: (s) => {
+            s.time += 1
+            s.phase = Math.min(20, Math.max(0, s.time - 900))
+          },
+        }),
+      }
+    },
+    properties: (on) => ({ order: on.sometimes('b, then a, late', (s) => s.a && s.b && s.last === 1 && s.time === 1000) }),
+  })
+  const found = check(late)
+  Object.assign(tuning, inJavaScript)
+  expect(withoutCosts(found)).toEqual(withoutCosts(check(late)))
+})
+
+it('has fewer workers where they would take much of the memory', () => {
+  Object.assign(tuning, together)
+  const memoryBytes = 2 ** 27 * Math.ceil(process.memoryUsage.rss() / 2 ** 27 + 2)
+  expect(check(counters, { workers: 64, memoryBytes, maxStates: 2000 }).workers).toBe(memoryBytes / 2 ** 27)
+})
+
 it('keeps a state of two words in at most 24 bytes, whenever the index has just grown', () => {
   const switches = defineModel({
     name: 'switches',

@@ -4,7 +4,7 @@
  */
 import { isOutOfMemory } from '../../core/budget.ts'
 import { CompiledSearch } from '../engine/compiled/compiled-search.ts'
-import { workersMax } from '../engine/compiled/helpers.ts'
+import { workersWithin } from '../engine/compiled/helpers.ts'
 import { tuning } from '../engine/compiled/tuning.ts'
 import { StateTable } from '../engine/state-table.ts'
 import { GrowthWatch } from '../growth.ts'
@@ -55,7 +55,7 @@ export function* bfs(search: Search): SearchRun {
       {
         ...search,
         ...(mayLeave && { store: recorder }),
-        workers: Math.min(search.workers ?? 1, workersMax),
+        workers: workersWithin(limits.memoryMax, search.workers ?? 1),
         found: (found, state) => findings.states(found, levels.length + 1, { state }),
         discovered: (first, of) => parents.setAll(first, of),
       },

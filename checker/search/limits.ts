@@ -11,6 +11,8 @@ export interface SearchLimits {
   readonly maxStates: number
   readonly maxDepth: number
   readonly maxViolations: number
+  /** Bytes that the process may take. */
+  readonly memoryMax: number
   /** Seconds since the search began. */
   seconds(): number
   memoryBytes(): number
@@ -37,6 +39,7 @@ export function limits(options: CheckOptions): SearchLimits {
     maxDepth,
     maxViolations,
     seconds: () => (clock.now() - started) / 1000,
+    memoryMax,
     memoryBytes: () => memoryUsage.rss(),
     exceeded: () => {
       if (options.signal?.aborted) return 'interrupted'

@@ -1,6 +1,9 @@
 /**
  * Breadth-first search by the compiled loop, round by round. Every state gets the number and the parent that the loop in JavaScript would give it.
  *
+ * A round is a few hundred states, which are expanded and then stored. A slice is what is done before the search looks at its limits again. Several
+ * threads share a stretch: the rounds of a slice, as far as the index need not grow.
+ *
  * Steps that lead only to states that are reached on another way, too, are skipped (sleep sets; Godefroid 1996, ch. 5). docs/engine.md says why
  * that changes nothing.
  */
@@ -118,7 +121,6 @@ export class CompiledSearch {
       if (states.size >= sizeMax) break
     }
     this.#sleep?.measure()
-    this.#count(states)
     return next - head
   }
 
@@ -144,7 +146,9 @@ export class CompiledSearch {
   }
 
   /** Tells the engine of a round: of the states that it has found, from `first` on, and how many it has expanded. */
-  #accept({ module, memory, size }: LoopStates, first: number, expanded: number): void {
+  #accept(states: LoopStates, first: number, expanded: number): void {
+    const { module, memory, size } = states
+    this.#count(states)
     const parents = module.parents.value >>> 2
     if (size > first) this.#check.discovered(first, memory.words.subarray(parents, parents + size - first))
     this.#check.judge.countMemoized(size - first)
@@ -177,7 +181,7 @@ export class CompiledSearch {
     const known = this.#knowledge
     if (this.#states !== table || known === null || known.isFull || known.isOutdated) {
       this.#forget()
-      if (known?.isFull && table.memory.isKnownLargest) table.grow()
+      if (known?.isFull) table.grow()
       table.memory.forget()
       this.#states = table
       this.#placeRound(table)
@@ -197,8 +201,7 @@ export class CompiledSearch {
       this.#helpers?.end()
       this.#helpers = new Helpers(states, this.#check.workers)
     }
-    this.#helpers.growTo(workers)
-    this.workers = workers
+    this.workers = this.#helpers.growTo(workers)
     return this.#helpers
   }
 
@@ -224,10 +227,8 @@ export class CompiledSearch {
     module.cut.value = 0
   }
 
-  #placeRound({ module, memory, layout }: LoopStates): void {
-    // See `assembly/heads.ts`.
-    const candidateBytes = 4 * layout.words + (this.#check.workers > 1 ? 24 : 16)
-    const first = { scratch: 64, heads: 48 * tuning.roundStates, candidates: candidateBytes * candidatesMax }
+  #placeRound({ module, memory }: LoopStates): void {
+    const first = { scratch: 64, heads: module.HEAD.value * tuning.roundStates, candidates: module.CANDIDATE.value * candidatesMax }
     const parents = 4 * candidatesMax
     // Steps and lists share what is left.
     const half = (roundBytes - first.scratch - first.heads - first.candidates - parents) / 2

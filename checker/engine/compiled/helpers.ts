@@ -3,18 +3,27 @@
  */
 import { Worker } from 'node:worker_threads'
 import { clamp } from '../../../core/collections.ts'
+import { invariant } from '../../../core/invariant.ts'
 import type { CompiledStates } from './compiled-states.ts'
+import { placeBytes } from './memory.ts'
 import { type EngineQuestions, type IndexWork, instantiate, moduleFor, type SharedExports } from './module.ts'
 import type { SharedRun } from './pace.ts'
 import { tuning } from './tuning.ts'
 
-export const workersMax = 64
+const workersMax = 64
+/** A thread takes about 8 MB. There is one at most for so much memory, so that they take little of it from the states. */
+const bytesPerWorker = 2 ** 27
 /** For more bytes of parts than these, there is no room in the place of a round. */
 const partsMax = 2 ** 16
 /** How often a thread looks for work before it sleeps: for about as long as a round takes, and as waking it would. */
 const looks = 2000
 /** States that would have to move in more steps than these are moved by one thread. */
 const movesMax = 16
+
+/** How many of the threads that are asked for may take part in a search with so much memory. */
+export function workersWithin(bytes: number, asked: number): number {
+  return clamp(Math.floor(bytes / bytesPerWorker), 1, Math.min(asked, workersMax))
+}
 
 /** How many rounds each of so many threads can have at hand; all together at most `AT_HAND_MAX`. */
 export function placesEach(workers: number): number {
@@ -32,9 +41,6 @@ const questions: EngineQuestions = {
   askVerdict: unknown,
 }
 
-/** Words that threads wait for, each before the number of those that do. */
-const bells = { first: 384 / 4, others: 448 / 4 }
-
 /** Plain text, so that it runs wherever the package was bundled into. */
 const script = `
 const { module, memory, names, variables } = require('node:worker_threads').workerData
@@ -42,14 +48,19 @@ const search = Object.fromEntries(names.map((name) => [name, () => 0]))
 const { exports } = new WebAssembly.Instance(module, { env: { memory }, search })
 for (const [name, value] of Object.entries(variables)) exports[name].value = value
 const words = new Int32Array(memory.buffer)
-for (let idle = 0; ; idle++) {
-  if (exports.work()) idle = 0
-  if (idle < ${looks}) continue
-  const rung = Atomics.load(words, ${bells.others})
-  Atomics.add(words, ${bells.others + 1}, 1)
-  if (!exports.work()) Atomics.wait(words, ${bells.others}, rung)
-  Atomics.sub(words, ${bells.others + 1}, 1)
-  idle = 0
+const bell = exports.OTHERS_BELL.value / 4
+try {
+  for (let idle = 0; ; idle++) {
+    if (exports.work()) idle = 0
+    if (idle < ${looks}) continue
+    const rung = Atomics.load(words, bell)
+    Atomics.add(words, bell + 1, 1)
+    if (!exports.work()) Atomics.wait(words, bell, rung)
+    Atomics.sub(words, bell + 1, 1)
+    idle = 0
+  }
+} catch {
+  exports.fail()
 }
 `
 
@@ -68,10 +79,11 @@ export class Helpers implements IndexWork {
   readonly #states: CompiledStates
   readonly #places: CompiledStates['memory']['places']
   readonly #module: SharedExports
-  /** Another instance, with which this thread works as the others do. */
+  /** Another instance, with which this thread works as the others do: they set the variables of theirs anew for each round, and cannot ask. */
   readonly #own: SharedExports
   readonly #threads: Worker[] = []
   readonly #start: (thread: number) => Worker
+  #canStart = true
   #roundStates = tuning.roundStates
   /** For how many milliseconds this thread has slept. */
   #waited = 0
@@ -89,20 +101,25 @@ export class Helpers implements IndexWork {
       this.#module[name].value = value
       this.#own[name].value = value
     }
+    invariant(this.#module.PLACE.value === placeBytes, 'the memory has places of the right size')
     this.#start = (thread) => {
       const workerData = { module, memory, names: Object.keys(questions), variables: { ...common, thread } }
       return new Worker(script, { eval: true, execArgv: [], workerData })
     }
   }
 
-  /** Starts threads until there are so many, this one among them. */
-  growTo(workers: number): void {
-    while (this.#threads.length + 1 < workers) {
-      const thread = this.#start(this.#threads.length + 1)
-      // Whoever cannot start leaves the work to the others.
-      thread.on('error', () => {}).unref()
-      this.#threads.push(thread)
+  /** Starts threads until there are so many, this one among them. Whoever cannot start leaves the work to the others. Returns how many there are. */
+  growTo(workers: number): number {
+    try {
+      while (this.#canStart && this.#threads.length + 1 < workers) {
+        const thread = this.#start(this.#threads.length + 1)
+        thread.on('error', () => {}).unref()
+        this.#threads.push(thread)
+      }
+    } catch {
+      this.#canStart = false
     }
+    return this.#threads.length + 1
   }
 
   /** Where the memory has grown, they are of no use any more. */
@@ -145,7 +162,8 @@ export class Helpers implements IndexWork {
       isBroken = module.close() !== 0
     }
     // Smaller rounds may get through where states have very many successors.
-    if (isBroken && module.isCrowded.value !== 0) this.#roundStates = Math.ceil(this.#roundStates / 2)
+    if (!isBroken) this.#roundStates = Math.min(Math.ceil(1.25 * this.#roundStates), tuning.roundStates)
+    else if (module.isCrowded.value !== 0) this.#roundStates = Math.ceil(this.#roundStates / 2)
     const helped = 1 - Math.min(1, this.#own.expanded.value / Math.max(1, reached - from))
     return { from, reached, isBroken, helped, waited: this.#waited / (performance.now() - started) }
   }
@@ -184,19 +202,21 @@ export class Helpers implements IndexWork {
   /** Takes steps, and sleeps where there has been none to take for a while. */
   #until(isDone: () => number, step: () => boolean): void {
     const { words } = this.#states.memory
+    const bell = this.#module.FIRST_BELL.value / 4
     for (let idle = 0; isDone() === 0; idle++) {
       if (step()) idle = 0
       if (idle < looks) continue
       idle = 0
-      const rung = Atomics.load(words, bells.first)
-      Atomics.add(words, bells.first + 1, 1)
+      const rung = Atomics.load(words, bell)
+      Atomics.add(words, bell + 1, 1)
       try {
         if (step() || isDone() !== 0) continue
+        invariant(this.#module.hasFailed() === 0, 'the threads of a search finish their rounds')
         const started = performance.now()
-        Atomics.wait(words, bells.first, rung)
+        Atomics.wait(words, bell, rung)
         this.#waited += performance.now() - started
       } finally {
-        Atomics.sub(words, bells.first + 1, 1)
+        Atomics.sub(words, bell + 1, 1)
       }
     }
   }

@@ -82,13 +82,13 @@ export class Knowledge implements EngineQuestions {
   /** Where the next list is counted, and how many counters are left there. */
   #counters = { next: 0, left: 0 }
 
-  /** @param state any state: what the parts are does not depend on it */
   constructor(states: LoopStates, check: StateCheck) {
     const { memory, module, layout } = states
     const { machine, boundary, enabled } = check.space
     this.#states = states
     this.#check = check
     this.#values = new Int32Array(machine.slots)
+    // What the parts are does not depend on the state.
     this.#unpack(states.anyState)
     this.#parts = machine.successors.parts(this.#values)
     this.#partsAt = memory.take(partWords * this.#parts.length)
@@ -112,6 +112,8 @@ export class Knowledge implements EngineQuestions {
     module.countersApart.value = 4 * countersApart
     this.hasSets = machine.successors.independence.size < setMax - 1
     module.commutingSets.value = this.hasSets ? memory.take(4 * setMax) : 0
+    // For all outcomes: sleep sets from before may have some that are not known here yet.
+    module.stamps.value = memory.take(outcomesMax)
     this.#extendOutcomes(setMax)
   }
 
@@ -180,7 +182,7 @@ export class Knowledge implements EngineQuestions {
         const to = memory.take(longer)
         const from = (memory.words[table] as number) >>> 2
         memory.words.copyWithin(to >>> 2, from, from + length)
-        memory.words[table] = to
+        memory.publish(4 * table, to)
         memory.publish(4 * (table + 1), longer)
       }
       memory.publish((memory.words[table] as number) + 4 * value, address)
@@ -405,16 +407,12 @@ export class Knowledge implements EngineQuestions {
   #extendOutcomes(count: number): void {
     const { memory, module } = this.#states
     const before = this.#outcomes
-    const stamps = memory.take(count)
     const matrix = memory.take((count * count) / 4)
     const { words } = memory
-    const from = (module.stamps.value >>> 0) >>> 2
-    if (before > 0) words.copyWithin(stamps >>> 2, from, from + before)
     const bytes = new Uint8Array(words.buffer)
     const old = module.commuting.value >>> 0
     for (let row = 0; row < before; row++) bytes.copyWithin(matrix + row * count, old + row * before, old + (row + 1) * before)
     this.#outcomes = count
-    module.stamps.value = stamps
     module.commuting.value = matrix
     module.outcomes.value = count
   }

@@ -38,6 +38,7 @@ export interface KeptPlaces extends Places {
 export const roundBytes: number = 2 ** 19
 /** Of one of those places. */
 export const placeBytes: number = 2 ** 20
+/** Before it is what threads tell each other, see `assembly/together.ts`. */
 const round = 2 ** 11
 
 /** Thrown where no more can be known of the model. */
@@ -50,8 +51,6 @@ export interface Division<P extends Places> {
   readonly placesIn: (bytes: number) => P
   /** Other threads use it, too. */
   readonly isShared: boolean
-  /** Where there is room for what is known before the first step of growing. */
-  readonly first?: readonly [start: number, end: number]
 }
 
 export class CompiledMemory<P extends Places = Places> {
@@ -75,8 +74,7 @@ export class CompiledMemory<P extends Places = Places> {
     this.memory = new api.Memory({ initial: bytes / page, maximum: 2 ** 16, shared: division.isShared })
     this.words = new Int32Array(this.memory.buffer)
     this.places = division.placesIn(bytes)
-    const [start, end] = division.first ?? [this.places.known, this.places.knownEnd]
-    this.#known = { start, next: start, end }
+    this.#known = { start: this.places.known, next: this.places.known, end: this.places.knownEnd }
   }
 
   /** How many bytes are in use for what is known of the model. */
@@ -100,12 +98,7 @@ export class CompiledMemory<P extends Places = Places> {
     return true
   }
 
-  /** Whether what is known has all the room that there is. */
-  get isKnownLargest(): boolean {
-    return this.#known.end === this.places.knownEnd
-  }
-
-  /** Begins anew with what is known, where there is the most room for it. */
+  /** Begins anew with what is known. */
   forget(): void {
     const { known, knownEnd } = this.places
     this.#known = { start: known, next: known, end: knownEnd }
@@ -135,8 +128,7 @@ export function memoryFor(api: WebAssemblyApi, wordsPerState: number, states: nu
   const others = places * placeBytes
   const sizes = tuning.memory.map((size) => Math.min(size + others, largest))
   const rounds = round + roundBytes
-  const first = rounds + others
-  const index = first + (tuning.memory[0] as number) / 8
+  const index = rounds + others
   // An eighth is for what is known of the model, and one for sleep sets.
   const placesIn = (bytes: number): IndexedPlaces => {
     const sleep = bytes - (bytes - others) / 8
@@ -145,7 +137,7 @@ export function memoryFor(api: WebAssemblyApi, wordsPerState: number, states: nu
     return { round, rounds, index, indexMax, known, knownEnd: sleep, sleep, sleepEnd: bytes }
   }
   const step = sizes.findIndex((size) => capacity(placesIn(size)) >= states)
-  const division = { sizes, placesIn, isShared: places > 0, first: [first, index] as const }
+  const division = { sizes, placesIn, isShared: places > 0 }
   return new CompiledMemory(api, division, step < 0 ? sizes.length - 1 : step)
 }
 

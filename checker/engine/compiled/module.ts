@@ -50,6 +50,9 @@ export interface Exports extends IndexWork {
   numberOf(state: Address): number
   countEnabled(counts: Address): void
 
+  /** Bytes of what a round notes of a state, and of a successor. */
+  readonly HEAD: Variable
+  readonly CANDIDATE: Variable
   readonly states: Variable
   readonly parents: Variable
   readonly index: Variable
@@ -126,7 +129,10 @@ export interface SharedExports extends Exports {
   isQuiet(): number
   close(): number
   work(): number
+  hasFailed(): number
 
+  readonly PLACE: Variable
+  readonly FIRST_BELL: Variable
   readonly rounds: Variable
   readonly thread: Variable
   readonly team: Variable

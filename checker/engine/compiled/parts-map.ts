@@ -123,7 +123,7 @@ export class PartsMap {
       words.copyWithin(table >>> 2, field.table >>> 2, (field.table >>> 2) + field.length)
       Object.assign(field, { table, length })
       const place = (this.#table.head[0] as number) + 4 * fieldWords * [...this.#fields.values()].indexOf(field)
-      words[(place >>> 2) + 3] = table
+      this.#memory.publish(place + 12, table)
       this.#memory.publish(place + 16, length)
     }
     words[(field.table >>> 2) + value] = number + 1

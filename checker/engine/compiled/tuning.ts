@@ -17,12 +17,12 @@ export const tuning: {
 } = {
   /** With how many states the loop takes over: in a smaller search, it would not make up for its start. */
   from: 20_000,
+  /** And with how many for each list of successors, since it has to be told all of these. */
+  statesPerList: 5,
   /** After each so many states another thread joins in, if it may: these take time to start, too. */
   helpersFrom: 50_000,
   /** Fewer rounds than these are left to one thread. */
   roundsMin: 4,
-  /** And with how many for each list of successors, since it has to be told all of these. */
-  statesPerList: 5,
   /** States of a round: few, so that what it works with stays in the processor's caches. */
   roundStates: 256,
   hasSleepSets: true,

@@ -8,11 +8,11 @@ import { after, claimCount, entryCount, homeOf, index, indexStates, numberAt, st
 
 /** What `claim` gives for a candidate that is not new, and for one that has taken the entry from no other. */
 export const KNOWN: usize = 0
-export const FREE: usize = 1
+export const EMPTY: usize = 1
 
 /**
  * @param first the address from which claims count
- * @returns `KNOWN`, `FREE`, or the candidate that has lost its claim to this one
+ * @returns `KNOWN`, `EMPTY`, or the candidate that has lost its claim to this one
  */
 export function claim(candidate: usize, first: usize): usize {
   const entries = entryCount
@@ -24,10 +24,10 @@ export function claim(candidate: usize, first: usize): usize {
   const w3 = fourthOf(candidate)
   let at = homeOf(hash, entries)
   while (true) {
-    const place = index + 4 * at
-    const entry = atomic.load<u32>(place)
+    const address = index + 4 * at
+    const entry = atomic.load<u32>(address)
     const id = (entry ^ tag) - 1
-    let rival = FREE
+    let rival = EMPTY
     if (entry !== 0) {
       let isSame = id < entries && isAt(states + <usize>id * STATE, w0, w1, w2, w3)
       let isLater = true
@@ -37,8 +37,9 @@ export function claim(candidate: usize, first: usize): usize {
         const parent = load<u32>(candidate, PARENT)
         const other = atomic.load<u32>(rival + PARENT)
         isLater = parent > other || (parent === other && candidate > rival)
-        // The rival may have been stored meanwhile, and its place used again.
-        if (atomic.load<u32>(place) !== entry) continue
+        // The rival may have been stored meanwhile, and its place used again. Then the entry has changed for good: it only ever passes to an earlier
+        // claim, or to a number.
+        if (atomic.load<u32>(address) !== entry) continue
       }
       if (!isSame) {
         at = after(at, entries)
@@ -49,9 +50,9 @@ export function claim(candidate: usize, first: usize): usize {
         return KNOWN
       }
     }
-    store<usize>(candidate, place, HELD)
-    if (atomic.cmpxchg<u32>(place, entry, tag | (entries + <u32>((candidate - first) >> 2) + 1)) !== entry) continue
-    if (rival !== FREE) store<usize>(rival, 0, HELD)
+    store<usize>(candidate, address, HELD)
+    if (atomic.cmpxchg<u32>(address, entry, tag | (entries + <u32>((candidate - first) >> 2) + 1)) !== entry) continue
+    if (rival !== EMPTY) store<usize>(rival, 0, HELD)
     return rival
   }
 }
@@ -73,10 +74,10 @@ export function confirm(candidate: usize, id: u32): void {
 
 /** Takes back the claim of a candidate, if it is still there. No other thread may be at work. */
 export function withdraw(candidate: usize): void {
-  const place = load<usize>(candidate, HELD)
-  if (place === 0 || load<u32>(place) === 0 || numberAt(place) < entryCount) return
+  const address = load<usize>(candidate, HELD)
+  if (address === 0 || load<u32>(address) === 0 || numberAt(address) < entryCount) return
   // The states after it are entered anew, since they would not be found beyond a gap.
-  for (let at = <u32>((place - index) >> 2); load<u32>(index + 4 * at) !== 0; at = after(at, entryCount)) {
+  for (let at = <u32>((address - index) >> 2); load<u32>(index + 4 * at) !== 0; at = after(at, entryCount)) {
     const id = numberAt(index + 4 * at)
     store<u32>(index + 4 * at, 0)
     if (id < entryCount) indexStates(id, id + 1)

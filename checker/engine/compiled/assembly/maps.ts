@@ -46,7 +46,7 @@ function keyOf(from: usize, to: usize, state: usize): u64 {
   let key: u64 = 0
   for (let field = from; field < to; field += FIELD) {
     const value = (load<u32>(state + load<usize>(field)) >>> load<u32>(field, 4)) & load<u32>(field, 8)
-    const part = value < published(field + 16) ? load<u32>(load<usize>(field, 12) + 4 * <usize>value) : 0
+    const part = value < published(field + 16) ? load<u32>(<usize>published(field + 12) + 4 * <usize>value) : 0
     if (part === 0) return u64.MAX_VALUE
     key |= (<u64>(part - 1)) << (<u64>load<u32>(field, 20))
   }

@@ -2,7 +2,7 @@
  * What is done with a round where several threads search. Any thread expands it, as far as everything is known, and claims what may be new. The first
  * thread reviews it where something was not known. The thread that expanded it stores its new states.
  */
-import { claim, confirm, FREE, KNOWN, withdraw } from './claims'
+import { claim, confirm, EMPTY, KNOWN, withdraw } from './claims'
 import { CANDIDATE, Expansion, HELD, headAt, PARENT } from './heads'
 import { findParts } from './maps'
 import { fourthOf, STATE, thirdOf, writeState } from './packed'
@@ -70,7 +70,6 @@ export class SharedRound {
   terminal: u32 = 0
   cut: u32 = 0
   edge: i32 = 0
-  parents: usize = 0
   /** 0 if the sleep sets of its new states had no room. */
   asleepEnd: usize = 0
   wantedEnd: usize = 0
@@ -163,7 +162,7 @@ function claimAll(round: SharedRound, from: usize, to: usize): void {
   for (let candidate = from; candidate < to; candidate += CANDIDATE) {
     const loser = claim(candidate, rounds)
     if (loser === KNOWN) continue
-    if (loser !== FREE) atomic.add<u32>(changetype<usize>(roundIn(loser - ((loser - rounds) % PLACE))), 1, offsetof<SharedRound>('lost'))
+    if (loser !== EMPTY) atomic.add<u32>(changetype<usize>(roundIn(loser - ((loser - rounds) % PLACE))), 1, offsetof<SharedRound>('lost'))
     store<usize>(winner, candidate)
     winner += 4
     if (findParts(judged, candidate) !== 0) continue
@@ -238,7 +237,6 @@ export function storeRound(round: SharedRound): void {
   round.terminal = terminal
   round.cut = cut
   round.edge = edge
-  round.parents = parents
   round.asleepEnd = sleepFrom === u32.MAX_VALUE ? 0 : asleepNext
   round.wantedEnd = wanted
 }

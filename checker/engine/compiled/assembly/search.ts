@@ -11,6 +11,7 @@ import { applied, find, findParts, published } from './maps'
 import { fourthOf, STATE, thirdOf, writeState } from './packed'
 import { claimCount, entryCount, fetch, found, index, mixed, put, setStates, size, states } from './states'
 
+export { CANDIDATE, HEAD } from './heads'
 export * from './states'
 
 /** The host answers 0 where it cannot go on: the state must then be expanded by the engine in JavaScript. */
@@ -63,7 +64,7 @@ export let sleepFrom: u32 = 0
 export let asleep: usize = 0
 export let asleepNext: usize = 0
 export let asleepEnd: usize = 0
-/** Where a thread that cannot ask notes the next pair of outcomes that it would like to know about, and where these must end. */
+/** Where a thread that cannot ask notes the next pair of outcomes that it would like to know about, and where these must end: 0 if it can ask. */
 export let wanted: usize = 0
 let wantedEnd: usize = 0
 
@@ -116,7 +117,7 @@ export function expandInto(from: u32, to: u32, first: Expansion, firstCandidate:
   const listsMax = parents
   const effectsAt = LIST + 4 * actionWords
   const firstAsleep = sleepFrom
-  let marks = stamps
+  const marks = stamps
   const hasSets = commutingSets !== 0
   for (let id = from; id < to; id++) {
     const head = headAt(changetype<usize>(first), id - from)
@@ -153,7 +154,7 @@ export function expandInto(from: u32, to: u32, first: Expansion, firstCandidate:
       if (map === 0) {
         // The slot's value tells the arguments, each with a map of its own.
         const value = (load<u32>(state + load<usize>(part, 12)) >>> load<u32>(part, 16)) & load<u32>(part, 20)
-        next = value < published(part + 8) ? load<usize>(load<usize>(part, 4) + 4 * value) : 0
+        next = value < published(part + 8) ? <usize>published(<usize>published(part + 4) + 4 * value) : 0
         if (next === 0) {
           if (!isFirst) return id - from
           next = askArguments(part, value)
@@ -172,7 +173,6 @@ export function expandInto(from: u32, to: u32, first: Expansion, firstCandidate:
           if (!isFirst) return id - from
           list = askSuccessors(map, state)
           if (list === 0) return 0
-          marks = stamps
         }
         const entries = load<u32>(list, 8)
         if (candidate + <usize>entries * CANDIDATE > candidatesMax || step + 4 * entries > stepsMax || used === listsMax) {

@@ -22,7 +22,7 @@ import {
 import { addCounts, appendSleep, asleep, heads, learn, learnCommuting, parents, passSleep, scratch, sleepAt, tell, workIn } from './search'
 import { clearIndex, indexStates, move, resize, size } from './states'
 
-export { rounds } from './rounds'
+export { PLACE, rounds } from './rounds'
 export * from './search'
 
 /** The number of this thread and of its team, and how many places each thread has. */
@@ -30,15 +30,18 @@ export let thread: u32 = 0
 export let team: u32 = 0
 export let placesEach: u32 = 0
 
-// What the threads tell each other, at the start of the memory. Rounds are numbered on from stretch to stretch, so that none is taken for another.
+// What the threads tell each other, in the first 2 KB of the memory; `RESERVED` is there, too. What is often written has a line of the
+// processor's cache to itself. Rounds are numbered on from stretch to stretch, so that none is taken for another.
 /** The next round that nobody has begun, the first that nobody may begin, and how many need nothing more of their threads but to be stored. */
 const BEGUN: usize = 256
 const LIMIT: usize = 260
 const ENDED: usize = 264
+/** Not 0 once a thread has met an error, so that nobody waits for its round. */
+const FAILED: usize = 268
 // Two bells, each a word that is waited for and how many do so: for the first thread, and for the others. Threads wait in JavaScript: in Node 20, a loop
 // that waited in WebAssembly went on with other values in its variables.
-const FIRST_BELL: usize = 384
-const OTHERS_BELL: usize = 448
+export const FIRST_BELL: usize = 384
+export const OTHERS_BELL: usize = 448
 /** The team whose turn it is: threads of an earlier one may take a while to end. */
 const TEAM: usize = 640
 const STRETCH: usize = 644
@@ -65,8 +68,8 @@ const CLEARING: u32 = 1
 const INDEXING: u32 = 2
 const MOVING: u32 = 3
 
-// How far a round has come.
-const DONE: u32 = 0
+// How far the round in a place has come.
+const FREE: u32 = 0
 const CLAIMED: u32 = 1
 const NUMBERED: u32 = 2
 const STORED: u32 = 3
@@ -161,14 +164,14 @@ export function acceptNext(): bool {
   if (!hasCome(accepted, STORED)) return false
   const round = roundOf(accepted)
   const place = placeOf(round)
-  memory.copy(parents, round.parents, 4 * <usize>round.found)
+  memory.copy(parents, place + (parents - scratch), 4 * <usize>round.found)
   resize(round.first + round.found)
   addCounts(round.generated, round.terminal, round.cut, round.edge)
   appendSleep(place + SLEEP, round.asleepEnd)
   for (let pair = place + WANTED; pair < round.wantedEnd; pair += 8) learnCommuting(load<u32>(pair), load<u32>(pair, 4))
   ownSleep = sleepAfterRound(round, heads - scratch)
   reached = round.from + round.count
-  advance(round, accepted++, DONE)
+  advance(round, accepted++, FREE)
   ring(OTHERS_BELL)
   return true
 }
@@ -184,7 +187,7 @@ export function shut(): void {
   if (isShut) return
   isShut = true
   atomic.store<u32>(LIMIT, 0)
-  // Whoever is about to begin a round finds that it has been begun.
+  // Whoever is about to begin a round finds that it has been begun, and so drops what it has read of this stretch.
   last = atomic.add<u32>(BEGUN, 1)
   atomic.add<u32>(ENDED, 1)
 }
@@ -199,7 +202,7 @@ export function close(): bool {
   if (broken !== 0) abandon(roundIn(broken))
   for (let number = numbered; number < last; number++) {
     abandon(roundOf(number))
-    advance(roundOf(number), number, DONE)
+    advance(roundOf(number), number, FREE)
   }
   workIn(own)
   sleepAt(ownSleep)
@@ -213,7 +216,7 @@ export function work(): bool {
   for (let number = placesEach; number > 0; number--) {
     const place = rounds + <usize>(thread * placesEach + number - 1) * PLACE
     const stage = atomic.load<u32>(changetype<usize>(roundIn(place)))
-    if ((stage & 3) === DONE) free = place
+    if ((stage & 3) === FREE) free = place
     if ((stage & 3) !== NUMBERED || atomic.load<u32>(TEAM) !== team) continue
     learn(TOLD, thread)
     storeRound(roundIn(place))
@@ -233,6 +236,15 @@ export function work(): bool {
   atomic.add<u32>(ENDED, 1)
   ring(FIRST_BELL)
   return true
+}
+
+export function fail(): void {
+  atomic.store<u32>(FAILED, 1)
+  ring(FIRST_BELL)
+}
+
+export function hasFailed(): bool {
+  return atomic.load<u32>(FAILED) !== 0
 }
 
 function perform(number: u32, place: usize): void {
