@@ -30,9 +30,9 @@ interface Servers {
 
 export const all: readonly Id[] = ids(3)
 
-/** The changes of one server that another one lacks. */
-export function missing(from: StoreServer, to: StoreServer): StoreChange[] {
-  return from.held.filter(({ client, keys }) => !to.held.some((change) => change.client === client && change.keys === keys))
+/** Whether a server has a change, on disk or not. */
+export function has({ held }: StoreServer, { client, keys }: StoreChange): boolean {
+  return held.some((change) => change.client === client && change.keys === keys)
 }
 
 /** The servers that are up on the same side, itself included. */
@@ -55,15 +55,14 @@ export function isEnough({ replication, standIns }: Settings, s: Servers, i: Id,
 
 /** Where a client can read now: sets of servers, of which it sees everything together. */
 export function readers(c: Settings, s: Servers): Id[][] {
-  const up = all.filter((i) => s.server[i].isUp)
-  if (c.reads === 'any') return up.map((i) => [i])
+  if (c.reads === 'any') return all.filter((i) => s.server[i].isUp).map((i) => [i])
   if (c.reads === 'quorum') {
     const both = pairs(3).filter(([i, j]) => s.server[i].isUp && reached(s, i).includes(j))
     return c.standIns && s.cut !== null ? [...both, [s.cut]] : both
   }
   // A leader that may be replaced shows nothing that its successor may lack.
-  const isKnown = (i: Id): boolean => isEnough(c, s, i, (server) => missing(s.server[i], server).length === 0)
-  return up.filter((i) => takesWrites(c, s, i) && (c.failover !== 'fenced' || isKnown(i))).map((i) => [i])
+  const isKnown = (i: Id): boolean => isEnough(c, s, i, (server) => s.server[i].held.every((one) => has(server, one)))
+  return all.filter((i) => takesWrites(c, s, i) && (c.failover !== 'fenced' || isKnown(i))).map((i) => [i])
 }
 
 /** Whether a write that begins now can be acknowledged. */

@@ -10,7 +10,7 @@ import { register } from '../../properties/specs/register.ts'
 import { crash, restart } from '../parts/failures.ts'
 import { links } from '../parts/links.ts'
 import { bugs, instances } from './bugs.ts'
-import { all, canRead, canWrite, isEnough, missing, reached, readers, type StoreChange, type StoreServer, takesWrites } from './servers.ts'
+import { all, canRead, canWrite, has, isEnough, reached, readers, type StoreChange, type StoreServer, takesWrites } from './servers.ts'
 import { settings } from './settings.ts'
 import { tables } from './tables.ts'
 
@@ -79,8 +79,7 @@ export const stores: Model = defineModel({
     }
     /** Server i keeps what its leader j has. */
     const follow = (s: Draft, i: Id, j: Id, epoch: number): void => {
-      const lacking = missing(s.server[i], s.server[j])
-      s.server[i] = { isUp: true, leads: i === j, epoch, held: s.server[i].held.filter((one) => !lacking.includes(one)) }
+      s.server[i] = { isUp: true, leads: i === j, epoch, held: s.server[i].held.filter((one) => has(s.server[j], one)) }
     }
     /** At any time, or once all is copied, and on disk where anything ever is. */
     const mayFail = ({ crashes, server }: { readonly crashes: number; readonly server: Draft['server'] }): boolean => {
@@ -176,12 +175,12 @@ export const stores: Model = defineModel({
         when: (s, [i, j]) => {
           const [to, from] = [s.server[i], s.server[j]]
           if (!to.isUp || !reached(s, i).includes(j) || !(from.leads || c.failover === 'peers')) return false
-          return from.epoch > to.epoch || (from.epoch === to.epoch && missing(from, to).length > 0)
+          return from.epoch > to.epoch || (from.epoch === to.epoch && from.held.some((one) => !has(to, one)))
         },
         then: (s, [i, j]) => {
           const [to, from] = [s.server[i], s.server[j]]
           if (from.epoch > to.epoch) follow(s, i, j, from.epoch)
-          else to.held = inOrder([...to.held, { ...(missing(from, to)[0] as StoreChange), isSynced }])
+          else to.held = inOrder([...to.held, { ...(from.held.find((one) => !has(to, one)) as StoreChange), isSynced }])
         },
       }),
       ...(c.storage === 'flushed' &&
@@ -251,6 +250,14 @@ export const stores: Model = defineModel({
         const isKept = asked.length === 0 || asked.some(({ held }) => held.length > 0)
         return !s.client[0].isDone || isKept || 'acknowledged write 1 is lost'
       }),
+      ...(c.fault === 'cut' && {
+        available: on.always('every server takes writes and answers reads, even if it is cut off', (s) => {
+          const silent = all.find((i) => !canWrite(c, s, i) || !canRead(c, s, i))
+          return s.cut === null || silent === undefined || `server ${silent} cannot serve while ${s.cut} is cut off`
+        }),
+        minorityWrites: on.sometimes('a server that is cut off can acknowledge a write', (s) => canWrite(c, s, s.cut)),
+        minorityReads: on.sometimes('a server that is cut off can answer a read', (s) => canRead(c, s, s.cut)),
+      }),
     }),
     ...(c.clients.includes('r') && { linearizable: on.always('what the clients see is linearizable', (s) => s.ops.linearizable) }),
     ...(c.clients === 'u u' && {
@@ -265,15 +272,6 @@ export const stores: Model = defineModel({
     ...(c.clients === 't s' && {
       atomic: on.always('a client that reads both records sees a change of both, or nothing of it', (s) => !s.isTorn),
     }),
-    ...(c.clients === 'w' &&
-      c.fault === 'cut' && {
-        available: on.always('every server takes writes and answers reads, even if it is cut off', (s) => {
-          const silent = all.find((i) => !canWrite(c, s, i) || !canRead(c, s, i))
-          return s.cut === null || silent === undefined || `server ${silent} cannot serve while ${s.cut} is cut off`
-        }),
-        minorityWrites: on.sometimes('a server that is cut off can acknowledge a write', (s) => canWrite(c, s, s.cut)),
-        minorityReads: on.sometimes('a server that is cut off can answer a read', (s) => canRead(c, s, s.cut)),
-      }),
   }),
 })
 
