@@ -10,7 +10,7 @@ const ENTRIES: usize = STATE + 4
 // table from the slot's value to the number of the part's value plus 1, its length, and the place in the key.
 const FIELD: usize = 24
 
-/** Reads what is written last, and tells that the rest is there. */
+/** Reads what is written last, and tells that the rest is there. An address needs none of this: what it leads to is read after it anyway. */
 export function published(address: usize): u32 {
   return SHARED ? atomic.load<u32>(address) : load<u32>(address)
 }
@@ -46,7 +46,7 @@ function keyOf(from: usize, to: usize, state: usize): u64 {
   let key: u64 = 0
   for (let field = from; field < to; field += FIELD) {
     const value = (load<u32>(state + load<usize>(field)) >>> load<u32>(field, 4)) & load<u32>(field, 8)
-    const part = value < published(field + 16) ? load<u32>(<usize>published(field + 12) + 4 * <usize>value) : 0
+    const part = value < published(field + 16) ? load<u32>(load<usize>(field, 12) + 4 * <usize>value) : 0
     if (part === 0) return u64.MAX_VALUE
     key |= (<u64>(part - 1)) << (<u64>load<u32>(field, 20))
   }

@@ -154,7 +154,7 @@ export function expandInto(from: u32, to: u32, first: Expansion, firstCandidate:
       if (map === 0) {
         // The slot's value tells the arguments, each with a map of its own.
         const value = (load<u32>(state + load<usize>(part, 12)) >>> load<u32>(part, 16)) & load<u32>(part, 20)
-        next = value < published(part + 8) ? <usize>published(<usize>published(part + 4) + 4 * value) : 0
+        next = value < published(part + 8) ? load<usize>(load<usize>(part, 4) + 4 * value) : 0
         if (next === 0) {
           if (!isFirst) return id - from
           next = askArguments(part, value)
