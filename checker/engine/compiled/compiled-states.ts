@@ -9,11 +9,11 @@ const smallestIndex = 2 ** 12
 /** How full the index may get while threads finish their rounds. */
 const fullest = 0.95
 /** What index and sleep sets may take together, for each word of each state. With its parent, a state of two words stays below 24 bytes. */
-const bytesPerWord = 5.75
+const bytesPerWord = 5.9
 /** The index grows by as much as that allows, within these factors. */
 const growth = { least: 1.25, most: 2 }
 /** It leaves room for sleep sets to grow by this factor. */
-const sleepToCome = 1.4
+const sleepToCome = 1.15
 
 export interface CompiledOptions {
   readonly questions: EngineQuestions
