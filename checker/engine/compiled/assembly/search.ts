@@ -174,89 +174,111 @@ export function expandInto(from: u32, to: u32, first: Expansion, firstCandidate:
           list = askSuccessors(map, state)
           if (list === 0) return 0
         }
-        const entries = load<u32>(list, 8)
-        if (candidate + <usize>entries * CANDIDATE > candidatesMax || step + 4 * entries > stepsMax || used === listsMax) {
-          isCrowded = true
-          return id - from
-        }
+        if (used === listsMax) return crowded(id - from)
         store<usize>(used, list)
         used += 4
-        count += load<u32>(list, 4)
-        if (hasSets && boundary === 0 && (load<u64>(list, 12) & ~sleeping) === 0) continue
-        let effect = list + effectsAt
-        for (let k = entries; k > 0; k--, effect += 4) {
-          let at = load<usize>(effect)
-          const outcome = load<u32>(at)
-          let left = load<u32>(at, 4)
-          const isAsleep = hasSets ? ((sleeping >>> outcome) & 1) !== 0 : load<u32>(marks + 4 * outcome) === mark
-          if (isAsleep && boundary === 0) {
+      }
+    }
+    // Lists are followed only now, so that the processor can look them all up at once.
+    let listsFrom = head.lists
+    let listsTo = used
+    let most: u32 = 0
+    for (let at = listsFrom; at < listsTo; at += 4) {
+      const list = load<usize>(at)
+      count += load<u32>(list, 4)
+      most += load<u32>(list, 8)
+    }
+    if (candidate + <usize>most * CANDIDATE > candidatesMax || step + 4 * most >= stepsMax) return crowded(id - from)
+    if (hasSets && boundary === 0) {
+      // Only those in which something is awake, noted where steps would be. There are no more of them than of these.
+      let awake = step
+      for (let at = listsFrom; at < listsTo; at += 4) {
+        const list = load<usize>(at)
+        store<usize>(awake, list)
+        awake += select<usize>(4, 0, (load<u64>(list, 12) & ~sleeping) !== 0)
+      }
+      listsFrom = step
+      listsTo = awake
+    }
+    for (let listAt = listsFrom; listAt < listsTo; listAt += 4) {
+      const list = load<usize>(listAt)
+      const entries = load<u32>(list, 8)
+      let effect = list + effectsAt
+      for (let k = entries; k > 0; k--, effect += 4) {
+        let at = load<usize>(effect)
+        const outcome = load<u32>(at)
+        let left = load<u32>(at, 4)
+        const isAsleep = hasSets ? ((sleeping >>> outcome) & 1) !== 0 : load<u32>(marks + 4 * outcome) === mark
+        if (isAsleep && boundary === 0) {
+          if (hasSets) continue
+          store<u32>(step, outcome | ASLEEP)
+          step += 4
+          continue
+        }
+        let n0 = (s0 & load<u32>(at, 8)) | load<u32>(at, 12)
+        let n1 = (s1 & load<u32>(at, 16)) | load<u32>(at, 20)
+        let n2 = WORDS > 2 ? (s2 & load<u32>(at, 24)) | load<u32>(at, 28) : 0
+        let n3 = WORDS > 3 ? (s3 & load<u32>(at, 32)) | load<u32>(at, 36) : 0
+        at += STEP
+        if (left > 0) {
+          writeState(work, n0, n1, n2, n3)
+          for (; left > 0; left--, at += OPERATION) {
+            const word = work + load<usize>(at)
+            const shift = load<u32>(at, 4)
+            const mask = load<u32>(at, 8)
+            const operation = load<u32>(at, 12)
+            const old = load<u32>(word)
+            const value = (old >>> shift) & mask
+            let result = applied(operations, operation, value)
+            if (result === 0) {
+              if (!isFirst) return id - from
+              result = askOperation(operation, value)
+              if (result === 0) return 0
+            }
+            store<u32>(word, (old & ~(mask << shift)) | ((result - 1) << shift))
+          }
+          n0 = load<u32>(work)
+          n1 = load<u32>(work, 4)
+          n2 = thirdOf(work)
+          n3 = fourthOf(work)
+        }
+        if (n0 === s0 && n1 === s1 && (WORDS < 3 || n2 === s2) && (WORDS < 4 || n3 === s3)) {
+          if (isAsleep) idle |= (<u64>1) << outcome
+          continue
+        }
+        if (boundary !== 0) {
+          writeState(work, n0, n1, n2, n3)
+          let answer = findParts(boundary, work)
+          if (answer === 0) {
+            if (!isFirst) return id - from
+            answer = askInside(work)
+            if (answer === 0) return 0
+          }
+          if (answer === 1) {
+            outside++
+            if (isAsleep) idle |= (<u64>1) << outcome
+            continue
+          }
+          if (isAsleep) {
             store<u32>(step, outcome | ASLEEP)
             step += 4
             continue
           }
-          let n0 = (s0 & load<u32>(at, 8)) | load<u32>(at, 12)
-          let n1 = (s1 & load<u32>(at, 16)) | load<u32>(at, 20)
-          let n2 = WORDS > 2 ? (s2 & load<u32>(at, 24)) | load<u32>(at, 28) : 0
-          let n3 = WORDS > 3 ? (s3 & load<u32>(at, 32)) | load<u32>(at, 36) : 0
-          at += STEP
-          if (left > 0) {
-            writeState(work, n0, n1, n2, n3)
-            for (; left > 0; left--, at += OPERATION) {
-              const word = work + load<usize>(at)
-              const shift = load<u32>(at, 4)
-              const mask = load<u32>(at, 8)
-              const operation = load<u32>(at, 12)
-              const old = load<u32>(word)
-              const value = (old >>> shift) & mask
-              let result = applied(operations, operation, value)
-              if (result === 0) {
-                if (!isFirst) return id - from
-                result = askOperation(operation, value)
-                if (result === 0) return 0
-              }
-              store<u32>(word, (old & ~(mask << shift)) | ((result - 1) << shift))
-            }
-            n0 = load<u32>(work)
-            n1 = load<u32>(work, 4)
-            n2 = thirdOf(work)
-            n3 = fourthOf(work)
-          }
-          if (n0 === s0 && n1 === s1 && (WORDS < 3 || n2 === s2) && (WORDS < 4 || n3 === s3)) {
-            if (isAsleep) idle |= (<u64>1) << outcome
-            continue
-          }
-          if (boundary !== 0) {
-            writeState(work, n0, n1, n2, n3)
-            let answer = findParts(boundary, work)
-            if (answer === 0) {
-              if (!isFirst) return id - from
-              answer = askInside(work)
-              if (answer === 0) return 0
-            }
-            if (answer === 1) {
-              outside++
-              if (isAsleep) idle |= (<u64>1) << outcome
-              continue
-            }
-            if (isAsleep) {
-              store<u32>(step, outcome | ASLEEP)
-              step += 4
-              continue
-            }
-          }
-          const hash = mixed(n0, n1, n2, n3)
-          writeState(candidate, n0, n1, n2, n3)
-          store<u32>(candidate, hash, HASH)
-          if (SHARED) store<u32>(candidate, id, PARENT)
-          if (hasSets) {
-            store<u32>(candidate, outcome, TAKEN)
-            store<u64>(candidate, earlier, EARLIER)
-            earlier |= (<u64>1) << outcome
-          } else store<usize>(candidate, step, TAKEN)
-          candidate += CANDIDATE
+        }
+        const hash = mixed(n0, n1, n2, n3)
+        writeState(candidate, n0, n1, n2, n3)
+        store<u32>(candidate, hash, HASH)
+        if (SHARED) store<u32>(candidate, id, PARENT)
+        if (hasSets) {
+          store<u32>(candidate, outcome, TAKEN)
+          store<u64>(candidate, earlier, EARLIER)
+          earlier |= (<u64>1) << outcome
+        } else {
+          store<usize>(candidate, step, TAKEN)
           store<u32>(step, outcome)
           step += 4
         }
+        candidate += CANDIDATE
       }
     }
     if (count === 0 && hasEnds !== 0) {
@@ -272,6 +294,11 @@ export function expandInto(from: u32, to: u32, first: Expansion, firstCandidate:
     if (SHARED) head.isUnjudged = false
   }
   return to - from
+}
+
+function crowded(expanded: u32): u32 {
+  isCrowded = true
+  return expanded
 }
 
 /**
