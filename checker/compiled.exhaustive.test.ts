@@ -7,7 +7,7 @@
 import { readFileSync } from 'node:fs'
 import fc from 'fast-check'
 import omit from 'lodash/omit.js'
-import { afterEach, describe, expect, it, vi } from 'vitest'
+import { afterEach, describe, expect, it } from 'vitest'
 import { isUserError } from '../core/errors.ts'
 import { effort, isThorough } from '../core/testing/effort.ts'
 import { check } from './check.ts'
@@ -247,38 +247,6 @@ it('has fewer workers where they would take much of the memory', () => {
   Object.assign(tuning, together)
   const memoryBytes = 2 ** 27 * Math.ceil(process.memoryUsage.rss() / 2 ** 27 + 2)
   expect(check(counters, { workers: 64, memoryBytes, maxStates: 2000 }).workers).toBe(memoryBytes / 2 ** 27)
-})
-
-it('keeps a state of two words in at most 24 bytes, whenever the index has just grown', () => {
-  const switches = defineModel({
-    name: 'switches',
-    about: 'Switches that go on in any order, so that most states wait to be expanded, with their sleep sets',
-    state: () => ({ isOn: cells(22, false) }),
-    actions: (on) => ({
-      turn: on.action({
-        each: ids(22),
-        when: (s, i) => !s.isOn[i],
-        then: (s, i) => {
-          s.isOn[i] = true
-        },
-      }),
-    }),
-    properties: (on) => ({ any: on.always('any state will do', () => true) }),
-  })
-  // Every size at which the index has grown, in a first search.
-  const sizes: number[] = []
-  const { makeRoom } = CompiledStates.prototype
-  const spy = vi.spyOn(CompiledStates.prototype, 'makeRoom').mockImplementation(function (this: CompiledStates, count) {
-    const before = this.bytes
-    const hasRoom = makeRoom.call(this, count)
-    if (this.bytes > before && this.size > 750_000) sizes.push(this.size)
-    spy.mockClear()
-    return hasRoom
-  })
-  check(switches, { maxStates: 4_000_000, workers: 1 })
-  spy.mockRestore()
-  expect(sizes.length).toBeGreaterThan(2)
-  for (const maxStates of sizes) expect(check(switches, { maxStates, workers: 1 }).bytesPerState).toBeLessThanOrEqual(24)
 })
 
 interface Explored {

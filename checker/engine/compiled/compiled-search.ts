@@ -108,6 +108,7 @@ export class CompiledSearch {
     this.#sleepOf(states).tidy()
     let next = head
     while (next < to && !this.#hasFound) {
+      this.#sleep?.measure()
       if (!states.makeRoom(candidatesMax)) {
         this.#check.space.moveTo(states.plain())
         break

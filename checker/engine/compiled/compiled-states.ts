@@ -10,6 +10,8 @@ const smallestIndex = 2 ** 12
 const fullest = 0.95
 /** What index and sleep sets may take together, for each word of each state. With its parent, a state of two words stays below 24 bytes. */
 const bytesPerWord = 5.9
+/** Less this: the index grows a round early, and parents take their room in pieces. */
+const aheadBytes = 2 ** 17
 /** The index grows by as much as that allows, within these factors. */
 const growth = { least: 1.25, most: 2 }
 /** It leaves room for sleep sets to grow by this factor. */
@@ -122,12 +124,13 @@ export class CompiledStates extends LoopStates<IndexedPlaces> {
     return 4 * (this.#entries + this.layout.words * this.size) + this.sleepBytes
   }
 
+  /** What the index leaves, also if it had to grow now. */
   get sleepBytesMax(): number {
-    return this.#allowance - 4 * this.#entries
+    return this.#allowance - 4 * Math.max(this.#entries, Math.ceil((growth.least * this.size) / loadMax))
   }
 
   get #allowance(): number {
-    return Math.floor(bytesPerWord * this.layout.words * this.size)
+    return Math.floor(bytesPerWord * this.layout.words * this.size) - aheadBytes
   }
 
   /** How many states it can have, if it must. */

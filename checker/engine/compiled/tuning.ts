@@ -27,7 +27,7 @@ export const tuning: {
   roundStates: 256,
   hasSleepSets: true,
   /** What sleep sets may take however few the states are. */
-  sleepBytesMin: 2 ** 22,
+  sleepBytesMin: 2 ** 20,
   /** Whether threads that are no help are left out. */
   isPaced: true,
   /** Whether the first thread takes rounds, too. Without it, the others take part however soon a search is over. */

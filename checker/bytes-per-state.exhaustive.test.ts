@@ -1,0 +1,39 @@
+/** What a large search takes of the memory. */
+import { expect, it, vi } from 'vitest'
+import { CompiledStates } from './engine/compiled/compiled-states.ts'
+import { cells, check, defineModel, ids } from './index.ts'
+
+it.each([
+  ['as bits', 22, 1],
+  ['as lists', 10, 7],
+])('keeps a state of two words in at most 24 bytes, whenever the index has just grown, with sleep sets %s', (_, count, positions) => {
+  const switches = defineModel({
+    name: 'switches',
+    about: 'Switches that are set in any order, so that most states wait to be expanded, with their sleep sets',
+    state: () => ({ position: cells(count, 0) }),
+    actions: (on) => ({
+      turn: on.action({
+        each: ids(count),
+        over: (s, i) => (s.position[i] === 0 ? ids(positions, 1) : []),
+        then: (s, i, to) => {
+          s.position[i] = to
+        },
+      }),
+    }),
+    properties: (on) => ({ any: on.always('any state will do', () => true) }),
+  })
+  // Every size at which the index has grown, in a first search.
+  const sizes: number[] = []
+  const { makeRoom } = CompiledStates.prototype
+  const spy = vi.spyOn(CompiledStates.prototype, 'makeRoom').mockImplementation(function (this: CompiledStates, count) {
+    const before = this.bytes
+    const hasRoom = makeRoom.call(this, count)
+    if (this.bytes > before && this.size > 200_000) sizes.push(this.size)
+    spy.mockClear()
+    return hasRoom
+  })
+  check(switches, { maxStates: 1_500_000, workers: 1 })
+  spy.mockRestore()
+  expect(sizes.length).toBeGreaterThan(1)
+  for (const maxStates of sizes) expect(check(switches, { maxStates, workers: 1 }).bytesPerState).toBeLessThanOrEqual(24)
+})
