@@ -44,8 +44,8 @@ const questions: EngineQuestions = {
 /** Plain text, so that it runs wherever the package was bundled into. */
 const script = `
 const { module, memory, names, variables } = require('node:worker_threads').workerData
-const search = Object.fromEntries(names.map((name) => [name, () => 0]))
-const { exports } = new WebAssembly.Instance(module, { env: { memory }, search })
+const questions = Object.fromEntries(names.map((name) => [name, () => 0]))
+const { exports } = new WebAssembly.Instance(module, { env: { memory }, questions })
 for (const [name, value] of Object.entries(variables)) exports[name].value = value
 const words = new Int32Array(memory.buffer)
 const bell = exports.OTHERS_BELL.value / 4

@@ -33,7 +33,7 @@ interface Owner {
   readonly map: MaskedMap
 }
 
-/** Words of a part, see `PART` in `assembly/search.ts`. */
+/** Words of a part, see `PART` in `assembly/places.ts`. */
 const partWords = 7
 /** Later outcomes than these never sleep: for each pair there is a byte. */
 const outcomesMax = 2 ** 11
@@ -44,7 +44,7 @@ const countersTogether = 256
 const line = 16
 /** Each thread has counters of its own, so many words after those of the one before. */
 const countersApart = countersTogether + 2 * line
-/** Words before the counts of actions, see `enabled` in `assembly/search.ts`. */
+/** Words before the counts of actions, see `enabled` in `assembly/counts.ts`. */
 const setWords = 2 * 256
 const judgementsMin = 4096
 const nearlyAll = 0.75
@@ -330,7 +330,7 @@ export class Knowledge implements EngineQuestions {
     return address
   }
 
-  /** Writes a list down as `LIST` in `assembly/search.ts` says. */
+  /** Writes a list down as `LIST` in `assembly/places.ts` says. */
   #write(list: number): number {
     const { memory } = this.#states
     const { lists } = this.#check.space.machine.successors

@@ -8,7 +8,7 @@ const largest = 2 ** 32 - page
 
 /** What stands where. What is known and the sleep sets move when the memory grows. */
 export interface Places {
-  /** What a round works with, see `assembly/search.ts`. */
+  /** What a round works with, see `assembly/places.ts`. */
   readonly round: number
   /** What is known of the model, and where that ends. */
   readonly known: number

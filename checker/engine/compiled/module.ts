@@ -1,4 +1,4 @@
-/** The compiled search: what it exports, and what it asks. `assembly/search.ts` says what each stands for. */
+/** The compiled search: what it exports, and what it asks. The files in `assembly/` say what each stands for. */
 import { bytes, keptBytes, sharedBytes, visitedBytes } from './bytes.ts'
 
 type Address = number
@@ -159,7 +159,7 @@ export function moduleFor(words: number, kind: 'alone' | 'shared' | 'kept' | 'vi
 /** @param table where states are kept elsewhere: the functions of those modules that know them */
 export function instantiate(module: object, memory: Memory, questions: EngineQuestions, table?: FunctionTable): Exports {
   const { Instance } = webAssembly as WebAssemblyApi
-  return new Instance(module, { env: { memory, table }, search: questions }).exports as Exports
+  return new Instance(module, { env: { memory, table }, questions }).exports as Exports
 }
 
 export function instantiateVisited(module: object, memory: Memory, table: FunctionTable): VisitedExports {

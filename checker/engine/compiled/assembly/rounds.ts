@@ -3,39 +3,13 @@
  * thread reviews it where something was not known. The thread that expanded it stores its new states.
  */
 import { claim, confirm, EMPTY, KNOWN, withdraw } from './claims'
+import { count, countAnew, cut, edge, generated, terminal } from './counts'
 import { CANDIDATE, Expansion, HELD, headAt, PARENT } from './heads'
 import { findParts } from './maps'
 import { fourthOf, STATE, thirdOf, writeState } from './packed'
-import {
-  asleep,
-  asleepNext,
-  candidates,
-  commuting,
-  count,
-  cut,
-  edge,
-  expandInto,
-  generated,
-  heads,
-  isFinding,
-  judged,
-  lists,
-  noteIn,
-  noteSleep,
-  outcomes,
-  PART,
-  parents,
-  parts,
-  partsEnd,
-  passSleep,
-  sleepAt,
-  sleepFrom,
-  steps,
-  storeIn,
-  terminal,
-  wanted,
-  workIn,
-} from './search'
+import { candidates, countLookupsIn, heads, judged, lists, PART, parents, parts, partsEnd, steps, workIn } from './places'
+import { expandInto, isFinding } from './search'
+import { asleep, asleepNext, commuting, markIn, noteSleep, outcomes, passSleep, sleepAt, sleepFrom, sleepIn, wanted } from './sleep'
 import { fetch, states } from './states'
 
 export class SharedRound {
@@ -107,7 +81,8 @@ export function placeOf(round: SharedRound): usize {
 export function expandRound(round: SharedRound, from: u32, to: u32): void {
   const place = placeOf(round)
   workIn(place)
-  noteIn(place + MARKS, place + LOOKUPS)
+  markIn(place + MARKS)
+  countLookupsIn(place + LOOKUPS)
   memory.fill(place + LOOKUPS, 0, partsEnd - parts)
   round.lost = round.won = round.reserved = 0
   round.from = from
@@ -222,7 +197,8 @@ function makeUp(round: SharedRound, first: u32): bool {
 export function storeRound(round: SharedRound): void {
   const place = placeOf(round)
   workIn(place)
-  storeIn(place + SLEEP, place + PLACE, place + WANTED, place + MARKS, round.commuting, round.outcomes)
+  countAnew()
+  sleepIn(place + SLEEP, place + PLACE, place + WANTED, place + MARKS, round.commuting, round.outcomes)
   let id = round.first
   for (let winner = parents; winner < parents + 4 * <usize>round.won; winner += 4) {
     const at = load<usize>(winner)

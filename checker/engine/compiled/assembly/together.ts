@@ -3,6 +3,9 @@
  * numbers in order, which takes it next to nothing unless the model has to be asked; then each thread stores its own, and the first one accepts
  * them. There are no locks, and nobody waits for a round of another while it has a free place. The threads also make a larger index together.
  */
+
+import { addCounts } from './counts'
+import { heads, parents, scratch, workIn } from './places'
 import {
   abandon,
   expandRound,
@@ -19,8 +22,9 @@ import {
   storeRound,
   WANTED,
 } from './rounds'
-import { addCounts, appendSleep, asleep, heads, learn, learnCommuting, parents, passSleep, scratch, sleepAt, tell, workIn } from './search'
+import { appendSleep, asleep, learnCommuting, passSleep, sleepAt } from './sleep'
 import { clearIndex, indexStates, move, resize, size } from './states'
+import { learn, tell } from './told'
 
 export { PLACE, rounds } from './rounds'
 export * from './search'

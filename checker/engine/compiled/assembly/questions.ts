@@ -1,0 +1,10 @@
+/** What the loop asks the host, which asks the model. The answer is 0 where it cannot go on: the engine in JavaScript must then expand the state. */
+
+export declare function askSuccessors(map: usize, state: usize): usize
+export declare function askArguments(part: usize, value: u32): usize
+export declare function askOperation(operation: u32, value: u32): u32
+export declare function askInside(state: usize): u32
+export declare function askMayEnd(state: usize): u32
+export declare function askCommute(a: u32, b: u32): u32
+/** Tells whether something was found. */
+export declare function askVerdict(state: usize, id: u32): u32
