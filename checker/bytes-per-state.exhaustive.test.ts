@@ -1,15 +1,7 @@
 /** What a large search takes of the memory. */
-import { afterAll, expect, it, vi } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { CompiledStates } from './engine/compiled/compiled-states.ts'
-import { parting } from './engine/lookup.ts'
 import { cells, check, defineModel, ids } from './index.ts'
-
-// Other tests in this process may have set these so low that nothing is remembered, and the compiled loop takes no part.
-const lowered = { ...parting }
-Object.assign(parting, { leaves: 512, missesPerReview: 2 ** 14 })
-afterAll(() => {
-  Object.assign(parting, lowered)
-})
 
 it.each([
   ['as bits', 22, 1],

@@ -28,12 +28,12 @@ import { Findings } from './search/findings.ts'
 import { limits } from './search/limits.ts'
 import { KeptSearch } from './testing/kept-search.ts'
 import { randomModel } from './testing/random-model.ts'
+import { setForFile } from './testing/settings.ts'
 import { wideModel } from './testing/wide-model.ts'
 
 // What the engine does to large models only, it does to these at once.
-parting.leaves = 1
-parting.missesPerReview = 3
-Object.assign(representing, { from: 2, foundByParts: 0, partsPerRead: Infinity })
+setForFile(parting, { leaves: 1, missesPerReview: 3 })
+setForFile(representing, { from: 2, foundByParts: 0, partsPerRead: Infinity })
 
 const usual = { ...tuning }
 afterEach(() => {

@@ -29,6 +29,7 @@ import { pinnedModels } from './testing/pinned-models.ts'
 import { randomModel } from './testing/random-model.ts'
 import { type ReferenceResult, referenceExplore } from './testing/reference.ts'
 import { replay } from './testing/replay.ts'
+import { setForFile } from './testing/settings.ts'
 import { wideModel } from './testing/wide-model.ts'
 
 const seed = Number(process.env['FUZZ_SEED'] ?? 2026)
@@ -40,10 +41,9 @@ const statesMax = 150
 const wholeSpace: CheckOptions = { maxViolations: Number.POSITIVE_INFINITY, maxStates: 10 * statesMax }
 
 // What the engine does to large models only when much is new, it does to these at once.
-dividing.missesPerReview = 1
-parting.leaves = 1
-parting.missesPerReview = 3
-Object.assign(representing, { from: 2, foundByParts: 0, partsPerRead: Infinity })
+setForFile(dividing, { missesPerReview: 1 })
+setForFile(parting, { leaves: 1, missesPerReview: 3 })
+setForFile(representing, { from: 2, foundByParts: 0, partsPerRead: Infinity })
 
 describe('on random models', () => {
   it('bfs finds as many states, levels, successors, ends and enabled actions as the reference explorer', () => {

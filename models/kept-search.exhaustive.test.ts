@@ -1,17 +1,15 @@
 /** Searches that are ended in the middle and gone on with: with the compiled loop, limits, violations of several kinds and liveness. */
-import { afterEach, describe, expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { tuning } from '../checker/engine/compiled/tuning.ts'
 import { type CheckOptions, check, type Model } from '../checker/index.ts'
 import { checkInParts, foundIn } from '../checker/testing/kept-search.ts'
+import { setForFile } from '../checker/testing/settings.ts'
 import { chubby } from './chubby/chubby.ts'
 import { tokenRing } from './mutual-exclusion/token-ring.ts'
 import { raft } from './raft/raft.ts'
 import { twoPhaseCommit } from './two-phase-commit/two-phase-commit.ts'
 
-const { from } = tuning
-afterEach(() => {
-  tuning.from = from
-})
+setForFile(tuning, { from: 1000 })
 
 describe('a search that was ended goes on to the same result', () => {
   it.each<[string, Model, CheckOptions, readonly number[]]>([
@@ -21,7 +19,6 @@ describe('a search that was ended goes on to the same result', () => {
     ['after a violation of a step', raft, { bugs: ['leader-ignores-higher-term'], maxViolations: 5 }, [200, 2000]],
     ['after one of several', raft, { bugs: ['vote-without-log-check'], maxViolations: 3 }, [2000, 7000]],
   ])('%s', (_, model, options, ends) => {
-    tuning.from = 1000
     expect(foundIn(checkInParts(model, options, ends))).toEqual(foundIn(check(model, options)))
   })
 })

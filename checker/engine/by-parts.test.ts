@@ -4,11 +4,12 @@ import { check } from '../check.ts'
 import { defineModel } from '../define-model.ts'
 import type { Model } from '../language/model.ts'
 import { cells, ids } from '../language/slots.ts'
+import { setForFile } from '../testing/settings.ts'
 import { parting } from './lookup.ts'
 import { representing } from './representatives.ts'
 
-parting.leaves = 1
-Object.assign(representing, { from: 2, foundByParts: 0, partsPerRead: Number.POSITIVE_INFINITY })
+setForFile(parting, { leaves: 1 })
+setForFile(representing, { from: 2, foundByParts: 0, partsPerRead: Infinity })
 
 function findings(model: Model, memoize: boolean): string[] {
   const { violations } = check(model, { maxViolations: Number.POSITIVE_INFINITY, memoize })

@@ -3,6 +3,7 @@ import { tuning } from '../engine/compiled/tuning.ts'
 import { check, type Model } from '../index.ts'
 import { checkInParts, foundIn, KeptSearch } from '../testing/kept-search.ts'
 import { pinnedModels } from '../testing/pinned-models.ts'
+import { setForTest } from '../testing/settings.ts'
 
 describe('a search that was ended', () => {
   it.each(Object.entries(pinnedModels))('goes on to the same result where the model %s', (_, model) => {
@@ -11,15 +12,10 @@ describe('a search that was ended', () => {
   })
 
   it.each(Object.entries(pinnedModels))('has its states in the journal alone, with the same result, where the model %s', (_, model) => {
-    const usual = { ...tuning }
     const options = { maxViolations: 3 }
     const expected = foundIn(check(model, options))
-    Object.assign(tuning, { from: 1, statesPerList: 0, windowStates: 1, roundStates: 3 })
-    try {
-      expect(foundIn(checkInParts(model, options, [1, 8], true))).toEqual(expected)
-    } finally {
-      Object.assign(tuning, usual)
-    }
+    setForTest(tuning, { from: 1, statesPerList: 0, windowStates: 1, roundStates: 3 })
+    expect(foundIn(checkInParts(model, options, [1, 8], true))).toEqual(expected)
   })
 
   it('is a breadth-first search', () => {

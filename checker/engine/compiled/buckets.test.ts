@@ -1,13 +1,9 @@
-import { afterEach, expect, it } from 'vitest'
+import { expect, it } from 'vitest'
 import { seeded } from '../../../core/random.ts'
+import { setForTest } from '../../testing/settings.ts'
 import { StateLayout } from '../layout.ts'
 import { Buckets } from './buckets.ts'
 import { tuning } from './tuning.ts'
-
-const { partBuckets } = tuning
-afterEach(() => {
-  tuning.partBuckets = partBuckets
-})
 
 type Enter = (place: number, second: number, third: number, fourth: number, isKept: number) => number
 
@@ -25,7 +21,7 @@ it.each([
   [4, [32, 32, 32, 25]],
   [4, [30, 20, 32, 3]],
 ])('states of %i words with %j bits stay known, and no others, while they move to more and more memories', (words, bits) => {
-  tuning.partBuckets = 2 ** 10
+  setForTest(tuning, { partBuckets: 2 ** 10 })
   const layout = new StateLayout({ familyOf: bits.map((_, slot) => slot), sizes: () => bits.map(() => 2) }, bits)
   expect(layout.words).toBe(words)
   const random = seeded(words)

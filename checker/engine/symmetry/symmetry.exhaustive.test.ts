@@ -1,6 +1,6 @@
 /** One state for all that are alike, held against the reference explorer, which sees every state and knows nothing of symmetry. */
 import fc from 'fast-check'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { isUserError } from '../../../core/errors.ts'
 import { effort } from '../../../core/testing/effort.ts'
 import { check } from '../../check.ts'
@@ -9,19 +9,14 @@ import type { CheckResult } from '../../result.ts'
 import { orbitOf, permutationsOf, type RandomSymmetricModel, randomSymmetricModel } from '../../testing/random-symmetric-model.ts'
 import { type ReferenceResult, referenceExplore } from '../../testing/reference.ts'
 import { replay } from '../../testing/replay.ts'
+import { setForFile } from '../../testing/settings.ts'
 import { tuning } from './exchanges.ts'
 
 const seed = Number(process.env['FUZZ_SEED'] ?? 1)
 const statesMax = 200
 
 // Small models, too, are to have their parts compared together.
-const { statesAlone } = tuning
-beforeAll(() => {
-  tuning.statesAlone = 3
-})
-afterAll(() => {
-  tuning.statesAlone = statesAlone
-})
+setForFile(tuning, { statesAlone: 3 })
 
 describe('a search that explores one state for all that are alike', () => {
   it('finds the orbits that brute force finds, and judges as the reference explorer does', () => {

@@ -10,6 +10,7 @@ import { cell, cells, type Id, ids, set } from '../../language/slots.ts'
 import { type Names, perId } from '../../language/symmetry.ts'
 import type { CheckOptions } from '../../result.ts'
 import { replay } from '../../testing/replay.ts'
+import { setForTest } from '../../testing/settings.ts'
 import { tuning } from './exchanges.ts'
 
 interface Changes {
@@ -178,13 +179,8 @@ describe('symmetry', () => {
   })
 
   it('is refused where one state stands for too many to be compared', () => {
-    const { othersMax } = tuning
-    tuning.othersMax = 10
-    try {
-      expect(refusal(() => symmetric(lock()))).toMatch(/^symmetry: processes can be exchanged in more than 10 ways[^\n]*$/)
-    } finally {
-      tuning.othersMax = othersMax
-    }
+    setForTest(tuning, { othersMax: 10 })
+    expect(refusal(() => symmetric(lock()))).toMatch(/^symmetry: processes can be exchanged in more than 10 ways[^\n]*$/)
   })
 
   it('is refused with what it cannot be combined with', () => {
