@@ -11,19 +11,31 @@ export interface Exchange {
   readonly other: number
   /** Where the value of each slot goes. */
   readonly slots: Int32Array
-  /** By family, what becomes of its values, and of the elements of its collections. */
+  /** By slot, what becomes of its values, and of the elements of its collections. */
   readonly values: readonly Becomes[]
   readonly elements: readonly Becomes[]
 }
 
 /** Numbers and what becomes of them. */
-class Becomes {
-  /** Plus 1; 0 where it is not known. */
-  table: Int32Array = new Int32Array(16)
+export class Becomes {
+  /** Plus 1. */
+  #table: Int32Array = new Int32Array(16)
+
+  /** One for each slot; those of a family have the same. */
+  static bySlot({ families, familyOf }: SlotValues): readonly Becomes[] {
+    const all = families.map(() => new Becomes())
+    return familyOf.map((family) => all[family] as Becomes)
+  }
+
+  /** -1 where it is not known. */
+  get(number: number): number {
+    const table = this.#table
+    return number < table.length ? (table[number] as number) - 1 : -1
+  }
 
   set(number: number, after: number): void {
-    if (number >= this.table.length) this.table = extended(this.table, 2 * (number + 1))
-    this.table[number] = after + 1
+    if (number >= this.#table.length) this.#table = extended(this.#table, 2 * (number + 1))
+    this.#table[number] = after + 1
   }
 }
 
@@ -44,22 +56,16 @@ export class Exchanges {
     const key = `${one} ${other}`
     const known = this.#known.get(key)
     if (known !== undefined) return known
-    const { familyOf, families } = this.#values
-    const slots = Int32Array.from(familyOf, (_, slot) => this.symmetry.slot(slot, (id) => renamed({ one, other }, id)))
-    const made = { one, other, slots, values: families.map(() => new Becomes()), elements: families.map(() => new Becomes()) }
+    const slots = Int32Array.from(this.#values.familyOf, (_, slot) => this.symmetry.slot(slot, (id) => renamed({ one, other }, id)))
+    const made = { one, other, slots, values: Becomes.bySlot(this.#values), elements: Becomes.bySlot(this.#values) }
     this.#known.set(key, made)
     return made
   }
 
   /** Writes what becomes of a state. */
   apply(exchange: Exchange, state: Int32Array, into: Int32Array): void {
-    const { slots, values } = exchange
-    const { familyOf } = this.#values
-    for (let slot = 0; slot < state.length; slot++) {
-      const value = state[slot] as number
-      const known = values[familyOf[slot] as number]?.table[value] ?? 0
-      into[slots[slot] as number] = known > 0 ? known - 1 : this.#findValue(exchange, slot, value)
-    }
+    const { slots } = exchange
+    for (let slot = 0; slot < state.length; slot++) into[slots[slot] as number] = this.valueOf(exchange, slot, state[slot] as number)
   }
 
   /** The same for some slots alone: writes the values that they lose to others. */
@@ -78,15 +84,15 @@ export class Exchanges {
 
   /** What becomes of the value of a slot. */
   valueOf(exchange: Exchange, slot: number, value: number): number {
-    const known = exchange.values[this.#values.familyOf[slot] as number]?.table[value] ?? 0
-    return known > 0 ? known - 1 : this.#findValue(exchange, slot, value)
+    const known = (exchange.values[slot] as Becomes).get(value)
+    return known >= 0 ? known : this.#findValue(exchange, slot, value)
   }
 
   /** What becomes of an element of a collection, by the number that it has as an argument. */
   elementOf(exchange: Exchange, slot: number, argument: number): number {
-    const elements = exchange.elements[this.#values.familyOf[slot] as number] as Becomes
-    const known = elements.table[argument] ?? 0
-    if (known > 0) return known - 1
+    const elements = exchange.elements[slot] as Becomes
+    const known = elements.get(argument)
+    if (known >= 0) return known
     const element = this.symmetry.element(slot, this.#values.argumentValue(argument), (id) => renamed(exchange, id))
     const after = this.#values.argument(element)
     elements.set(argument, after)
@@ -107,8 +113,8 @@ export class Exchanges {
         `symmetry: ${name} can be ${before}, which is not the same after ${this.namesOf(exchange)} were exchanged twice; 'ids' is for lists in ascending order, 'id' for all others`,
       )
     }
-    exchange.values[this.#values.familyOf[slot] as number]?.set(value, after)
-    exchange.values[this.#values.familyOf[there] as number]?.set(after, value)
+    exchange.values[slot]?.set(value, after)
+    exchange.values[there]?.set(after, value)
     return after
   }
 

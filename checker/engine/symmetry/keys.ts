@@ -2,21 +2,19 @@
  * What a state says of each process, as a number that does not depend on how processes are numbered: where an exchange gives a process another number, the
  * key goes with it. Processes with different keys cannot take each other's place, so that few permutations are left to be tried.
  */
-import { extended } from '../../../core/growing-array.ts'
 import type { SlotValues } from '../slot-values.ts'
-import { type Exchanges, renamed } from './exchanges.ts'
+import { Becomes, type Exchanges, renamed } from './exchanges.ts'
 
 /** Values with more forms than this tell nothing: to find them all would take longer than to try permutations. */
 const formsMax = 1000
-const unknown = 0
 const nothing = 1
 
 interface Process {
   readonly id: number
-  /** Slots that are its own, or everybody's. */
+  /** Slots that are its own, or of none that it can be exchanged for. */
   readonly slots: readonly number[]
-  /** By family and value, what the value says of it; `unknown` where nobody has asked yet. */
-  readonly says: Int32Array[]
+  /** By slot, what its values say of it. */
+  readonly says: readonly Becomes[]
 }
 
 export class Keys {
@@ -29,31 +27,30 @@ export class Keys {
     this.#exchanges = exchanges
     this.#values = values
     const slots = [...values.familyOf.keys()]
-    const isOwn = (id: number, others: readonly number[], slot: number): boolean =>
-      others.every((other) => exchanges.of(id, other).slots[slot] !== slot)
-    const isCommon = (slot: number): boolean => exchanges.neighbours.every((exchange) => exchange.slots[slot] === slot)
+    const moves = (id: number, other: number, slot: number): boolean => exchanges.of(id, other).slots[slot] !== slot
     this.#processes = new Map(
-      exchanges.symmetry.ids.flatMap((ids) =>
-        ids.map((id): [number, Process] => {
+      exchanges.symmetry.ids.flatMap((ids) => {
+        const common = slots.filter((slot) => ids.slice(1).every((id, i) => !moves(ids[i] as number, id, slot)))
+        return ids.map((id): [number, Process] => {
           const others = ids.filter((other) => other !== id)
           // Of two processes alone, either may be the one whose slot it is.
-          const own = others.length < 2 ? [] : slots.filter((slot) => isOwn(id, others, slot))
-          const says = values.families.map(() => new Int32Array(16))
-          return [id, { id, slots: [...own, ...slots.filter(isCommon)], says }]
-        }),
-      ),
+          const own = others.length < 2 ? [] : slots.filter((slot) => others.every((other) => moves(id, other, slot)))
+          return [id, { id, slots: [...own, ...common], says: Becomes.bySlot(values) }]
+        })
+      }),
     )
   }
 
   of(id: number, state: Int32Array): number {
     const process = this.#processes.get(id) as Process
-    const { familyOf } = this.#values
+    const { slots, says } = process
     let key = 0
-    for (const slot of process.slots) {
+    for (let i = 0; i < slots.length; i++) {
+      const slot = slots[i] as number
       const value = state[slot] as number
-      const said = process.says[familyOf[slot] as number]?.[value] ?? unknown
+      const said = (says[slot] as Becomes).get(value)
       // Slots of one kind count in any order.
-      key = (key + Math.imul(said === unknown ? this.#classify(process, slot, value) : said, 0x9e3779b1)) | 0
+      key = (key + Math.imul(said < 0 ? this.#classify(process, slot, value) : said, 0x9e3779b1)) | 0
     }
     return key
   }
@@ -74,18 +71,11 @@ export class Keys {
         found.push([other, there, after])
       }
       if (found.length <= formsMax) continue
-      this.#remember(says, family, value, nothing)
+      says[slot]?.set(value, nothing)
       return nothing
     }
     const number = ++this.#classes + nothing
-    for (const [other, at, after] of found)
-      this.#remember((this.#processes.get(other) as Process).says, familyOf[at] as number, after, number)
+    for (const [other, at, after] of found) this.#processes.get(other)?.says[at]?.set(after, number)
     return number
-  }
-
-  #remember(says: Int32Array[], family: number, value: number, number: number): void {
-    const table = says[family] as Int32Array
-    if (value >= table.length) says[family] = extended(table, 2 * (value + 1))
-    ;(says[family] as Int32Array)[value] = number
   }
 }
