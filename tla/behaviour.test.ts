@@ -171,6 +171,33 @@ Reaches == s # <<7, 0, 2, 3>>`
     expect(await check(specification(body, 'INIT Init NEXT Next INVARIANT Reaches'))).toMatchObject({ verdict: 'violated' })
   })
 
+  it('may have a number or a truth value where it began with a function', () => {
+    const body = String.raw`VARIABLES x, pc
+Init == x = [a |-> <<1, 2>>, b |-> 0] /\ pc = 0
+Next == /\ pc' = pc + 1
+        /\ \/ pc = 0 /\ x' = [x EXCEPT !.a = -5]
+           \/ pc = 1 /\ x' = x.a + 1
+           \/ pc = 2 /\ x' = (x # -4)
+           \/ pc = 3 /\ x' = ~x
+Last == pc = 4 => x`
+    const model = specification(body, 'INIT Init NEXT Next INVARIANT Last CHECK_DEADLOCK FALSE')
+    expect(check(model)).toMatchObject({ verdict: 'holds', distinct: 5 })
+  })
+
+  it('makes a function of the elements that it had, also after its domain has changed', () => {
+    const body = String.raw`VARIABLES f, n
+Init == f = [i \in 1..2 |-> 0] /\ n = 0
+Add == LET by == n + 1 more == n' IN [i \in 1..2 |-> f[i] + by * i + more]
+Next == /\ n < 4 /\ n' = n + 1
+        /\ \/ f' = LET by == n + 1 more == n' IN [i \in 1..2 |-> f[i] + by * i + more]
+           \/ f' = [i \in 1..3 |-> IF i = 3 THEN n ELSE f[i]]
+Twin == n < 4 /\ n' = n + 1 /\ (f' = Add \/ f' = <<f[1], f[2], n>>)
+Same == [][Twin]_<<f, n>>`
+    const { verdict, levels } = check(specification(body, 'INIT Init NEXT Next PROPERTY Same CHECK_DEADLOCK FALSE'))
+    expect(verdict).toBe('holds')
+    expect(levels).toEqual(check(specification(body, 'INIT Init NEXT Twin CHECK_DEADLOCK FALSE')).levels)
+  })
+
   it('may give variables their next values by what is true of every element', async () => {
     const body = String.raw`VARIABLES x, y, log
 Init == x = 0 /\ y = 0 /\ log = <<>>

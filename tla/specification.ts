@@ -1,4 +1,5 @@
 /** A module with its configuration, ready to be checked: initial states, actions and properties. */
+import type { Likeness } from '../checker/language/model.ts'
 import { UserError } from '../core/errors.ts'
 import { Actions } from './semantics/actions.ts'
 import { treatsAlike } from './semantics/alike.ts'
@@ -234,11 +235,13 @@ export class Specification {
   }
 
   /** What VIEW sees of a state, in parts, each of which reads little of it. */
-  view(name: string): readonly ((s: Cells) => TlaValue)[] {
-    const partsOf = (formula: Formula): readonly ((s: Cells) => TlaValue)[] => {
+  view(name: string): Likeness['parts'] {
+    const partsOf = (formula: Formula): Likeness['parts'] => {
       const { body, ...inside } = opened(this.#compiler, formula)
       if (body.kind === 'tuple') return body.elements.flatMap((element) => partsOf({ ...inside, body: element }))
-      return [this.#inState(this.#compiler.value({ ...inside, body }))]
+      const binding = body.kind === 'name' && body.args.length === 0 ? this.#compiler.resolve(body, inside.scope).binding : null
+      const place = binding?.kind === 'variable' ? this.storage.placeOf(binding.index) : null
+      return place?.isSet === false ? place.part.slots : [this.#inState(this.#compiler.value({ ...inside, body }))]
     }
     return partsOf(this.#named(name))
   }

@@ -103,6 +103,21 @@ describe('VIEW', () => {
     },
   )
 
+  it('tells the same states apart by a variable as by an expression that has its value', () => {
+    const body = String.raw`VARIABLES f, s, n
+Init == f = <<0, 0>> /\ s = {} /\ n = 0
+Next == /\ n' = n + 1
+        /\ \/ \E i \in DOMAIN f : f' = [f EXCEPT ![i] = (@ + 1) % 3] /\ s' = s \cup {i}
+           \/ f' = (IF Len(f) = 2 THEN Append(f, 0) ELSE Tail(f)) /\ s' = {}
+Types == s \subseteq 1..3
+Variables == <<f, s>>
+Values == [f |-> f, s |-> s]`
+    const [one, other] = ['Variables', 'Values'].map((view) =>
+      check(specification(body, `INIT Init NEXT Next INVARIANT Types VIEW ${view}`)),
+    )
+    expect(one).toMatchObject({ verdict: 'holds', levels: other?.levels, distinct: 180 })
+  })
+
   it('makes what grows without end finite', () => {
     const { levels } = explored(views['Hands'] as (state: State) => unknown, always, Number.POSITIVE_INFINITY)
     expect(check(specification(clock, `${given(1_000_000_000)} SPECIFICATION Spec VIEW Hands`))).toMatchObject({ verdict: 'holds', levels })

@@ -33,6 +33,11 @@ interface Dependence extends Pick<EntryOptions, 'isJudged'> {
   readonly whole: ReadonlySet<number>
 }
 
+/** What an entry does, and the new values of those slots that are compared. */
+interface EntryEffect extends Pick<SuccessorEntry, 'writes' | 'operations'> {
+  readonly changes: Recorded['writes']
+}
+
 export class Entries {
   readonly steps: StepChecks
   readonly wholeSteps: WholeSteps
@@ -106,6 +111,16 @@ export class Entries {
     reads: number[],
     { compared, whole, isJudged }: Dependence,
   ): SuccessorEntry {
+    const { changes, writes, operations } =
+      done.operations.length === 0 ? effectOfWrites(done, state, compared) : this.#effectOf(instance, done, state, compared, whole)
+    const { action } = this.#actions.instances[instance] as ActionInstance
+    if (writes.length + operations.length > 0) this.effective.add(action)
+    const violated = isJudged && this.wholeSteps.areAsked && changes.length > 0 ? this.wholeSteps.judge(state, changes, reads) : []
+    const failed = isJudged ? this.steps.judge(changes, state, violated, reads) : -1
+    return { instance, outcome: number, action, failed, writes, operations }
+  }
+
+  #effectOf(instance: number, done: Recorded, state: Int32Array, compared: ReadonlySet<number>, whole: ReadonlySet<number>): EntryEffect {
     const after = new Map<number, number>()
     for (const [slot, value] of done.writes) if (compared.has(slot)) after.set(slot, value)
     for (const [slot, operation] of done.operations) {
@@ -117,10 +132,12 @@ export class Entries {
     // Where the value before is the same everywhere, the value after is, too.
     const writes = [...done.writes.filter(([slot]) => !isKept(slot)), ...changes.filter(([slot]) => whole.has(slot) && !written.has(slot))]
     const operations = done.operations.filter(([slot]) => !isKept(slot) && !(whole.has(slot) && after.has(slot)))
-    const { action } = this.#actions.instances[instance] as ActionInstance
-    if (writes.length + operations.length > 0) this.effective.add(action)
-    const violated = isJudged && this.wholeSteps.areAsked && changes.length > 0 ? this.wholeSteps.judge(state, changes, reads) : []
-    const failed = isJudged ? this.steps.judge(changes, state, violated, reads) : -1
-    return { instance, outcome: number, action, failed, writes, operations }
+    return { changes, writes, operations }
   }
+}
+
+/** The same, quickly, for a step without operations. */
+function effectOfWrites({ writes, operations }: Recorded, state: Int32Array, compared: ReadonlySet<number>): EntryEffect {
+  const needed = writes.filter((write) => state[write[0]] !== write[1] || !compared.has(write[0]))
+  return { changes: needed.filter((write) => compared.has(write[0])), writes: needed, operations }
 }

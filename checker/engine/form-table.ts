@@ -81,8 +81,7 @@ export class FormTable implements States {
     if (this.#isPacked(words)) return
     this.layout.unpack(words, this.#values)
     const form = this.#forms.formOf(this.#values)
-    const { maskOf } = this.#known.layout
-    if (form.some((value, slot) => value > (maskOf[slot] as number))) {
+    if (!this.#known.layout.holds(form)) {
       this.#known.widen()
       this.#form = new Int32Array(this.#known.layout.words)
     }

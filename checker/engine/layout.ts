@@ -50,6 +50,14 @@ export class StateLayout {
     return this.#widths.sizes().every((size, family) => leastBits(size) <= (this.bits[family] ?? 0))
   }
 
+  /** Whether the values of one state do. */
+  holds(values: Int32Array): boolean {
+    const { maskOf } = this
+    let beyond = 0
+    for (let slot = 0; slot < values.length; slot++) beyond |= (values[slot] as number) & ~(maskOf[slot] as number)
+    return beyond === 0
+  }
+
   /** The layout that the values need now. */
   wider(): StateLayout {
     return new StateLayout(this.#widths)
@@ -70,7 +78,8 @@ export class StateLayout {
 
   pack(values: ArrayLike<number>, words: Int32Array): void {
     const { wordOf, shiftOf } = this
-    words.fill(0)
+    // Not `fill`, whose call costs more than clearing a few words.
+    for (let word = 0; word < words.length; word++) words[word] = 0
     for (let slot = 0; slot < values.length; slot++) {
       const word = wordOf[slot] as number
       words[word] = (words[word] as number) | ((values[slot] as number) << (shiftOf[slot] as number))

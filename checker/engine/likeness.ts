@@ -1,13 +1,16 @@
 /** What a model says that states are alike by, as the form of a state: a number for each part of it. */
+import { badModel } from '../../core/errors.ts'
+import { getOrMake } from '../../core/get-or-make.ts'
 import type { Likeness } from '../language/model.ts'
 import type { Boundary } from './boundary.ts'
 import type { Forms } from './form-table.ts'
 import { StateLayout } from './layout.ts'
 import type { Machine } from './machine.ts'
 
+/** Numbers what a part is in states. */
 interface Part {
-  readonly of: (state: Int32Array) => unknown
-  readonly numbers: Map<unknown, number>
+  readonly of: (state: Int32Array) => number
+  readonly size: () => number
 }
 
 export class LikenessForms implements Forms {
@@ -18,24 +21,30 @@ export class LikenessForms implements Forms {
 
   constructor(machine: Machine, boundary: Boundary | null, { name, parts }: Likeness) {
     const asked = parts.map((part) => {
+      if (typeof part === 'string') return cellOf(machine, part, name)
       const value = machine.predicate(name, () => part(machine.view))
-      return (state: Int32Array) => value.ask(state)
+      return numbered((state) => value.ask(state))
     })
-    const all = boundary === null ? asked : [...asked, (state: Int32Array) => placeOf(boundary, state)]
-    this.#parts = all.map((of) => ({ of, numbers: new Map() }))
-    this.#form = new Int32Array(all.length)
-    this.layout = new StateLayout({ familyOf: [...all.keys()], sizes: () => this.#parts.map(({ numbers }) => numbers.size) })
+    this.#parts = boundary === null ? asked : [...asked, numbered((state) => placeOf(boundary, state))]
+    this.#form = new Int32Array(this.#parts.length)
+    this.layout = new StateLayout({ familyOf: [...this.#parts.keys()], sizes: () => this.#parts.map(({ size }) => size()) })
   }
 
   formOf(state: Int32Array): Int32Array {
-    for (const [i, { of, numbers }] of this.#parts.entries()) {
-      const value = of(state)
-      const number = numbers.get(value) ?? numbers.size
-      if (number === numbers.size) numbers.set(value, number)
-      this.#form[i] = number
-    }
+    for (let i = 0; i < this.#form.length; i++) this.#form[i] = (this.#parts[i] as Part).of(state)
     return this.#form
   }
+}
+
+function cellOf({ program, values }: Machine, cell: string, likeness: string): Part {
+  const slot = program.shape.slots.findIndex(({ name }) => name === cell)
+  if (slot < 0) throw badModel(`${likeness} of model ${program.model.name} names ${cell}, which is no cell of its state`)
+  return { of: (state) => state[slot] as number, size: () => values.sizeOf(slot) }
+}
+
+function numbered(of: (state: Int32Array) => unknown): Part {
+  const numbers = new Map<unknown, number>()
+  return { of: (state) => getOrMake(numbers, of(state), () => numbers.size), size: () => numbers.size }
 }
 
 /** No state beyond the boundary is like another: each that is kept violates something, which has to be told of it. */

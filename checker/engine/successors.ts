@@ -95,7 +95,10 @@ export class Successors {
       if (!part.together.on || !useful.on) this.#divide(part)
     }
     const reads: number[] = []
-    const list = this.#list(this.#actions.instancesOf(members, state, reads), reads, state, { keep, goesByParts: known.goesByParts })
+    const list = this.#list(this.#actions.instancesOf(members, state, reads), reads, state, {
+      keep,
+      goesByParts: keep && known.goesByParts,
+    })
     if (keep) known.record(reads, state, list)
     return list
   }

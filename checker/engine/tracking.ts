@@ -194,10 +194,10 @@ export class Tracker implements SlotAccess {
   }
 
   get(slot: number): unknown {
-    if (this.#writing && this.#drafts.has(slot)) return this.#drafts.get(slot)
+    if (this.#drafts.size > 0 && this.#drafts.has(slot)) return this.#drafts.get(slot)
     if (this.#coarse.has(slot)) this.#readWhole(slot)
     else this.#look('peek', this.#placeOf(slot))
-    const known = this.#writing ? undefined : this.#readers.get(slot)
+    const known = this.#writing || this.#readers.size === 0 ? undefined : this.#readers.get(slot)
     if (known !== undefined) return known.proxy
     const value = this.#values.valueOf(slot, this.#state[slot] as number)
     if (typeof value !== 'object' || value === null) return value

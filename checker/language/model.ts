@@ -80,7 +80,8 @@ export interface TlcWords {
 export interface Likeness {
   /** As results name it. */
   readonly name: string
-  readonly parts: readonly ((s: StateObject) => unknown)[]
+  /** Functions of the state, or names of cells. */
+  readonly parts: readonly (string | ((s: StateObject) => unknown))[]
 }
 
 export interface RefinedModel<C extends ConstantDecls, L extends Layout> {

@@ -1,5 +1,5 @@
 /** Actions as searches: each way to make one true is a next state. */
-import type { ExceptUpdate, Expression } from '../syntax/tree.ts'
+import { contains, type ExceptUpdate, type Expression } from '../syntax/tree.ts'
 import { elementsOf, equal, isIn, isInfinite, listed } from '../values/operators.ts'
 import type { TlaValue } from '../values/value.ts'
 import { bind, conditionOf } from './binders.ts'
@@ -306,8 +306,13 @@ export class Actions {
     }
   }
 
-  /** `[i \in S |-> IF ... THEN ... ELSE x[i]]` needs no element that stays as it is. */
+  /** `[i \in S |-> ... x[i] ...]` needs no element that stays as it is, and the function as a whole need not be made. */
   #partly(variable: number, e: Expression, scope: Scope): (() => Patch | null) | null {
+    if (e.kind === 'let') {
+      const { scope: inner, fresh } = this.#compiler.define(e.definitions, scope)
+      const patch = this.#partly(variable, e.body, inner)
+      return patch && this.#fresh(fresh, patch)
+    }
     if (e.kind !== 'function') return null
     const [{ name, set } = { name: [], set: null }, ...others] = singles(e.bounds)
     if (typeof name !== 'string' || set === null || others.length > 0) return null
@@ -315,7 +320,15 @@ export class Actions {
     const names: [string, Binding][] = []
     const assign = newLocals(compiler, name, names)
     const inner = scope.with(names)
-    let staysAnywhere = false
+    const isElement = (part: Expression): boolean =>
+      part.kind === 'apply' &&
+      part.argument.kind === 'name' &&
+      part.argument.name === name &&
+      part.function.kind === 'name' &&
+      part.function.path.length === 0 &&
+      this.#variable(part.function, inner) === variable
+    // Else it is written without being read.
+    if (!contains(e.body, isElement)) return null
     /** What an element becomes; `null` where it stays. */
     const elementBy = (body: Expression): (() => TlaValue | null) => {
       if (body.kind === 'if') {
@@ -323,17 +336,11 @@ export class Actions {
         const [yes, no] = [elementBy(body.then), elementBy(body.else)]
         return () => (test() ? yes() : no())
       }
-      if (body.kind === 'apply' && body.argument.kind === 'name' && body.argument.name === name) {
-        if (this.#variable(body.function, inner) === variable) {
-          staysAnywhere = true
-          return () => null
-        }
-      }
+      if (isElement(body)) return () => null
       const { run } = compiler.code(body, inner, 'now')
       return () => listed(run())
     }
     const element = elementBy(e.body)
-    if (!staysAnywhere) return null
     const { run: domain } = compiler.code(set, scope, 'now')
     const machine = this.#machine
     return () => {
@@ -398,7 +405,7 @@ export class Actions {
     return this.#test({ place: e.place, kind: 'unchanged', body: e }, scope, 'now', then)
   }
 
-  #fresh(fresh: readonly number[], go: Go): Go {
+  #fresh<T>(fresh: readonly number[], go: () => T): () => T {
     if (fresh.length === 0) return go
     const { locals } = this.#machine
     return () => {

@@ -1,8 +1,8 @@
 /** Operators with their arguments: built in, defined, recursive, and given as arguments themselves. */
-import type { Expression, SourcePlace } from '../syntax/tree.ts'
+import { contains, type Expression, type SourcePlace } from '../syntax/tree.ts'
 import { isTrue, listed } from '../values/operators.ts'
 import { keyOf, type Operand, type TlaValue } from '../values/value.ts'
-import { combined, constant, failure, none, oncePerState, placed } from './code.ts'
+import { combined, constant, failure, located, none, oncePerState, placed } from './code.ts'
 import type { Compiler } from './expressions.ts'
 import { newLocals } from './locals.ts'
 import { primesArguments, unrolled } from './recursion.ts'
@@ -252,11 +252,11 @@ function callRecursive(compiler: Compiler, operator: Operator, e: Extract<Expres
   const run = (): Operand => {
     const values = given.map(({ code, closed }) => closed?.() ?? listed(code.run()))
     const saved = locals.slice(body.first, body.last)
-    for (const [i, value] of values.entries()) locals[body.first + i] = value
+    for (let i = 0; i < values.length; i++) locals[body.first + i] = values[i]
     try {
       return listed((body.code as Code).run())
     } finally {
-      for (const [i, value] of saved.entries()) locals[body.first + i] = value
+      for (let i = 0; i < saved.length; i++) locals[body.first + i] = saved[i]
     }
   }
   // While its own body is read, nothing is known of it, and nothing may be taken for constant.
@@ -293,9 +293,15 @@ export function callNative(
   const codes = args.map((arg) => compiler.code(arg, scope, mode))
   const [a, b] = codes.map(({ run }) => run) as [() => Operand, () => Operand]
   const call = native.run as (...all: readonly Operand[]) => Operand
-  const run =
-    codes.length === 1 ? () => call(a()) : codes.length === 2 ? () => call(a(), b()) : () => call(...codes.map((code) => code.run()))
-  return { run: placed(place, run), ...combined(codes) }
+  const { length } = codes
+  const run = (): Operand => {
+    try {
+      return length === 2 ? call(a(), b()) : length === 1 ? call(a()) : call(...codes.map((code) => code.run()))
+    } catch (error) {
+      throw located(error, place)
+    }
+  }
+  return { run, ...combined(codes) }
 }
 
 type Test = () => boolean
@@ -329,10 +335,5 @@ const lookups = new WeakMap<Operator, ((values: readonly TlaValue[]) => Operand)
 const answersMax = 100_000
 
 function goesThroughSets(body: Expression): boolean {
-  const kinds = ['exists', 'forall', 'filter', 'map', 'function', 'choose']
-  const isSo = (node: unknown): boolean => {
-    if (typeof node !== 'object' || node === null) return false
-    return kinds.includes((node as Partial<Expression>).kind ?? '') || Object.values(node).some(isSo)
-  }
-  return isSo(body)
+  return contains(body, ({ kind }) => ['exists', 'forall', 'filter', 'map', 'function', 'choose'].includes(kind))
 }

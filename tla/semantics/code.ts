@@ -74,7 +74,7 @@ export function located(error: unknown, place: SourcePlace): unknown {
   return error instanceof TlaProblem ? failure(place, error.message) : error
 }
 
-/** The same, with the place in what goes wrong. */
+/** The same, with the place in what goes wrong. Calls are what evaluation spends its time on, so the most frequent code catches by itself. */
 export function placed<T>(place: SourcePlace, run: () => T): () => T {
   return () => {
     try {

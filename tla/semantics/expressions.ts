@@ -5,7 +5,7 @@ import { elementsOf, equal, functionsFrom, isTrue, listed, productOf, recordsOf 
 import { functionOn, type Operand, sequence, setInOrder, setOf, TlaProblem, type TlaValue } from '../values/value.ts'
 import { bindingCode, unlistedElements } from './binders.ts'
 import { callNative, callOperator, enter, standsForItself, withOwnLocals } from './calls.ts'
-import { combined, constant, failure, none, once, oncePerState, placed, TemporalUse } from './code.ts'
+import { combined, constant, failure, located, none, once, oncePerState, placed, TemporalUse } from './code.ts'
 import { applicationCode, definedFunction, updateOf } from './functions.ts'
 import type { TlaMachine } from './machine.ts'
 import { membershipCode, subsetCode } from './membership.ts'
@@ -79,7 +79,14 @@ export class Compiler {
   test(expression: Expression, scope: Scope, mode: Mode): { readonly code: Code; readonly run: () => boolean } {
     const code = this.code(expression, scope, mode)
     const { run } = code
-    return { code, run: placed(expression.place, () => isTrue(run())) }
+    const test = (): boolean => {
+      try {
+        return isTrue(run())
+      } catch (error) {
+        throw located(error, expression.place)
+      }
+    }
+    return { code, run: test }
   }
 
   /** A test of a formula by itself. */

@@ -2,7 +2,7 @@
 import type { ExceptUpdate, Expression } from '../syntax/tree.ts'
 import { changed, isIn, listed, productOf } from '../values/operators.ts'
 import { type FunctionValue, type Operand, TlaProblem, type TlaValue, textOf } from '../values/value.ts'
-import { combined, none, placed } from './code.ts'
+import { combined, located, none, placed } from './code.ts'
 import type { Compiler } from './expressions.ts'
 import { newLocals } from './locals.ts'
 import { applied } from './machine.ts'
@@ -15,10 +15,17 @@ export function applicationCode(compiler: Compiler, e: Extract<Expression, { kin
   if (chain !== null) {
     const { variable, path, when } = chain
     const { level, from } = combined(path)
-    const [first] = path as [Code]
-    const read = when === 'now' ? (at: TlaValue[]) => machine.nowAt(variable, at) : (at: TlaValue[]) => machine.nextAt(variable, at)
-    const run = path.length === 1 ? () => read([listed(first.run())]) : () => read(path.map((code) => listed(code.run())))
-    return { run: placed(place, run), level: when === 'now' ? (Math.max(1, level) as 1 | 2) : 2, from }
+    const runs = path.map(({ run }) => run)
+    const run = (): Operand => {
+      try {
+        const at = new Array<TlaValue>(runs.length)
+        for (let i = 0; i < runs.length; i++) at[i] = listed((runs[i] as Code['run'])())
+        return when === 'now' ? machine.nowAt(variable, at) : machine.nextAt(variable, at)
+      } catch (error) {
+        throw located(error, place)
+      }
+    }
+    return { run, level: when === 'now' ? (Math.max(1, level) as 1 | 2) : 2, from }
   }
   const at = compiler.code(argument, scope, mode)
   const binding = f.kind === 'name' && f.args.length === 0 ? compiler.resolve(f, scope).binding : null
@@ -32,7 +39,15 @@ export function applicationCode(compiler: Compiler, e: Extract<Expression, { kin
     }
   }
   const code = compiler.code(f, scope, mode)
-  return { run: placed(place, () => applied(listed(code.run()), listed(at.run()))), ...combined([code, at]) }
+  const [whole, part] = [code.run, at.run]
+  const run = (): Operand => {
+    try {
+      return applied(listed(whole()), listed(part()))
+    } catch (error) {
+      throw located(error, place)
+    }
+  }
+  return { run, ...combined([code, at]) }
 }
 
 /** Of `x[a].b` and `x'[a].b`, the variable and the arguments, also where LET has a name for `x[a]`: so no more is read than what is meant. */

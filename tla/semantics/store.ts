@@ -3,7 +3,19 @@ import type { Slot } from '../../checker/index.ts'
 import { anyOf, cell, type KnownSet, type SetDraft, set, setAmong } from '../../checker/language/slots.ts'
 import { badModel } from '../../core/errors.ts'
 import { listed, sizeOf } from '../values/operators.ts'
-import { FunctionValue, functionOn, ListedSet, type Operand, placeIn, setOf, TlaProblem, type TlaValue, textOf } from '../values/value.ts'
+import {
+  FunctionValue,
+  functionOn,
+  ListedSet,
+  type Operand,
+  placeIn,
+  setOf,
+  storedText,
+  storedValue,
+  TlaProblem,
+  type TlaValue,
+  textOf,
+} from '../values/value.ts'
 import { applied, knownMax, type Patch, type SetPatch, same, type TlaMachine, type VariableStore } from './machine.ts'
 import { partOf, type VariablePart, withChanges } from './parts.ts'
 
@@ -29,15 +41,16 @@ interface Leaf {
 type Question = (s: Cells) => unknown
 
 /** What was asked of a state, in order, with the answers. */
-export type StoreReads = ReadonlyMap<Question, unknown>
+export interface StoreReads {
+  readonly questions: Question[]
+  readonly answers: unknown[]
+}
 
 export class Storage {
   readonly slots: Record<string, Slot<unknown, unknown>>
   readonly #places: readonly Place[]
   /** What each slot holds. */
   readonly #leaves: readonly Leaf[]
-  /** By the text that stands for them. */
-  readonly #values = new Map<string, TlaValue>()
   /** Whether every combination of what slots may begin with is an initial state. */
   readonly beginsInAll: boolean
   /** The initial states, slot by slot. */
@@ -104,9 +117,9 @@ export class Storage {
 
   /** What a slot or a set has in place of something after model values have been exchanged. */
   exchanged(held: Stored, after: (value: TlaValue) => TlaValue): Stored {
-    if (!Array.isArray(held)) return this.#encoded(after(this.decoded(held)))
+    if (!Array.isArray(held)) return encoded(after(decoded(held)))
     const [whole, ...signs] = held as readonly string[]
-    return [String(this.#encoded(after(this.decoded(whole as string)))), ...signs]
+    return [String(encoded(after(decoded(whole as string)))), ...signs]
   }
 
   partsOf(variable: number): VariablePart {
@@ -128,7 +141,7 @@ export class Storage {
     const known = members.get(element)
     if (known !== undefined) return known
     const { name } = this.placeOf(variable)
-    const stored = this.#encoded(element)
+    const stored = encoded(element)
     const made: Question = (at) => (at[name] as SetView).has(stored)
     members.set(element, made)
     return made
@@ -155,14 +168,15 @@ export class Storage {
   setOf(key: string): ListedSet {
     const known = this.#sets.get(key)
     if (known !== undefined) return known
-    const made = setOf((JSON.parse(`[${key}]`) as Stored[]).map((element) => this.decoded(element)))
+    const made = setOf((JSON.parse(`[${key}]`) as Stored[]).map(decoded))
     this.#sets.set(key, made)
     return made
   }
 
   /** Carries out what a machine has found for the next state. */
   write(s: Cells, next: TlaMachine['next']): void {
-    for (const [variable, change] of next.entries()) {
+    for (let variable = 0; variable < next.length; variable++) {
+      const change = next[variable]
       const place = this.#places[variable] as Place
       if (change === same || change === undefined) continue
       if (place.isSet) this.#writeSet(s, place.name, change)
@@ -175,8 +189,8 @@ export class Storage {
   #writeSet(s: Cells, name: string, change: { readonly value: TlaValue } | SetPatch | Patch): void {
     const slot = s[name] as SetView
     if ('added' in change) {
-      for (const element of this.#encodedAll(change.removed)) slot.delete(element)
-      for (const element of this.#encodedAll(change.added)) slot.add(element)
+      for (const element of change.removed.map(encoded)) slot.delete(element)
+      for (const element of change.added.map(encoded)) slot.add(element)
       return
     }
     const after = new Set('value' in change ? this.#elements(change.value) : [])
@@ -186,12 +200,8 @@ export class Storage {
   }
 
   #elements(value: TlaValue): readonly Stored[] {
-    if (value instanceof ListedSet) return this.#encodedAll(value.elements)
+    if (value instanceof ListedSet) return value.elements.map(encoded)
     throw new TlaProblem(`an invariant says that this is a set, but it is ${textOf(value)}`)
-  }
-
-  #encodedAll(values: readonly TlaValue[]): readonly Stored[] {
-    return values.map((value) => this.#encoded(value))
   }
 
   #patch(s: Cells, variable: number, { changes }: Patch): void {
@@ -200,39 +210,39 @@ export class Storage {
     else this.#put(s, this.partsOf(variable), withChanges(this.of(s).whole(variable), changes))
   }
 
-  #put(s: Cells, part: VariablePart, value: TlaValue): void {
-    const stored = this.#inParts(part, value)
-    for (const [i, slot] of part.slots.entries()) s[slot] = stored[i]
+  /** A function with another domain is in each slot of the part, with a sign for each argument that leads to it. */
+  #put(s: Cells, { domain, parts, path, slots }: VariablePart, value: TlaValue): void {
+    if (domain === null) s[slots[0] as string] = encoded(value)
+    else if (value instanceof FunctionValue && value.domain === domain)
+      for (let i = 0; i < parts.length; i++) this.#put(s, parts[i] as VariablePart, value.values[i] as TlaValue)
+    else {
+      const whole = [String(encoded(value)), ...path.map(() => '')]
+      for (const slot of slots) s[slot] = whole
+    }
   }
 
   #split({ part, isSet }: Place, value: TlaValue): readonly Stored[] {
-    return isSet ? [keyOfSet(this.#elements(value))] : this.#inParts(part, value)
+    if (isSet) return [keyOfSet(this.#elements(value))]
+    const held: Cells = Object.create(null) as Cells
+    this.#put(held, part, value)
+    return part.slots.map((slot) => held[slot] as Stored)
   }
+}
 
-  /** What the slots of a part hold. A function with another domain is in each, with a sign for each argument that leads to it. */
-  #inParts({ domain, parts, path, slots }: VariablePart, value: TlaValue): readonly Stored[] {
-    if (domain === null) return [this.#encoded(value)]
-    if (value instanceof FunctionValue && value.domain === domain)
-      return parts.flatMap((part, i) => this.#inParts(part, value.values[i] as TlaValue))
-    const whole = [String(this.#encoded(value)), ...path.map(() => '')]
-    return slots.map(() => whole)
-  }
+function encoded(value: TlaValue): number | boolean | string {
+  return typeof value === 'number' || typeof value === 'boolean' ? value : storedText(value)
+}
 
-  #encoded(value: TlaValue): number | boolean | string {
-    if (typeof value === 'number' || typeof value === 'boolean') return value
-    const text = textOf(value)
-    this.#values.set(text, value)
-    return text
-  }
-
-  decoded(stored: Stored): TlaValue {
-    return typeof stored === 'string' ? (this.#values.get(stored) as TlaValue) : (stored as number | boolean)
-  }
+function decoded(stored: Stored): TlaValue {
+  // Numbers and truth values are texts, too, where they stand in the place of a function.
+  return typeof stored === 'string' ? (storedValue(stored) ?? (JSON.parse(stored) as number | boolean)) : (stored as number | boolean)
 }
 
 /** A state of the model as expressions see it. What was asked once is not asked again. */
 export class StoredState implements VariableStore {
-  readonly reads: Map<Question, unknown> = new Map()
+  readonly reads: StoreReads = { questions: [], answers: [] }
+  /** Answers to questions, and values of parts. */
+  readonly #known: Map<Question | VariablePart, unknown> = new Map()
   readonly #storage: Storage
   readonly #cells: Cells
 
@@ -256,11 +266,19 @@ export class StoredState implements VariableStore {
   }
 
   part(part: VariablePart): TlaValue | null {
+    const known = this.#known.get(part)
+    if (known !== undefined) return known as TlaValue | null
+    const value = this.#read(part)
+    this.#known.set(part, value)
+    return value
+  }
+
+  #read(part: VariablePart): TlaValue | null {
     const { path, domain, parts, slots } = part
     const stored = this.#ask(this.#storage.read(slots[0] as string)) as Stored
     if (!isWithin(stored, part)) return null
-    if (Array.isArray(stored) && stored.length === path.length + 1) return this.#storage.decoded(stored[0] as string)
-    if (domain === null) return this.#storage.decoded(stored)
+    if (Array.isArray(stored) && stored.length === path.length + 1) return decoded(stored[0] as string)
+    if (domain === null) return decoded(stored)
     return functionOn(
       domain,
       parts.map((one) => this.part(one) as TlaValue),
@@ -281,23 +299,26 @@ export class StoredState implements VariableStore {
     const place = domain === null || here.length === path.length ? -1 : placeIn(domain, path[here.length] as TlaValue)
     const inner = place < 0 ? null : this.#at(parts[place] as VariablePart, path)
     if (inner !== null) return inner
-    const value = this.part(part)
-    return value === null ? null : path.slice(here.length).reduce(applied, value)
+    let value = this.part(part)
+    if (value === null) return null
+    for (let at = here.length; at < path.length; at++) value = applied(value, path[at] as TlaValue)
+    return value
   }
 
   #ask(question: Question): unknown {
-    const known = this.reads.get(question)
+    const known = this.#known.get(question)
     if (known !== undefined) return known
     const answer = question(this.#cells)
-    this.reads.set(question, answer)
+    this.#known.set(question, answer)
+    this.reads.questions.push(question)
+    this.reads.answers.push(answer)
     return answer
   }
 }
 
 /** Whether a state gives the same answers. Those that are lists are never the same. */
 export function answers(s: Cells, reads: StoreReads): boolean {
-  for (const [ask, answer] of reads) if (Array.isArray(answer) || ask(s) !== answer) return false
-  return true
+  return reads.answers.every((answer, i) => !Array.isArray(answer) && (reads.questions[i] as Question)(s) === answer)
 }
 
 function leavesOf(part: VariablePart): readonly VariablePart[] {

@@ -101,3 +101,10 @@ export interface Module {
   readonly extends: readonly { readonly name: string; readonly place: SourcePlace }[]
   readonly units: readonly Unit[]
 }
+
+/** Whether an expression is so, or any inside of it. */
+export function contains(whole: Expression, isSo: (part: Expression) => boolean): boolean {
+  const has = (node: unknown): boolean =>
+    typeof node === 'object' && node !== null && (('kind' in node && isSo(node as Expression)) || Object.values(node).some(has))
+  return has(whole)
+}

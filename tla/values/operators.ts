@@ -83,14 +83,15 @@ function kindOf(value: Operand): string {
 }
 
 function requireLike(a: Operand, b: Operand): void {
-  const [left, right] = [kindOf(a), kindOf(b)]
+  const left = kindOf(a)
+  const right = kindOf(b)
   if (left !== right && left !== 'model value' && right !== 'model value')
     throw new TlaProblem(`${textOf(a)} (${left}) cannot be compared with ${textOf(b)} (${right})`)
 }
 
 export function equal(a: Operand, b: Operand): boolean {
   if (a === b) return true
-  if (typeof a !== 'object' && typeof a === typeof b) return false
+  if ((typeof a !== 'object' && typeof a === typeof b) || a instanceof ModelValue || b instanceof ModelValue) return false
   requireLike(a, b)
   return (a instanceof LazySet || b instanceof LazySet) && listed(a) === listed(b)
 }
@@ -259,7 +260,7 @@ function joined(large: ListedSet, small: ListedSet): ListedSet {
     if (compare(elements[middle] as TlaValue, only) < 0) from = middle + 1
     else to = middle
   }
-  return setInOrder([...elements.slice(0, from), only, ...elements.slice(from)])
+  return setInOrder(elements.toSpliced(from, 0, only))
 }
 
 export function common(a: Operand, b: Operand): Operand {
@@ -287,13 +288,11 @@ export function merged(a: Operand, b: Operand): TlaValue {
 }
 
 /** `[f EXCEPT ![path] = change(old)]`; outside the domain nothing changes. */
-export function changed(value: Operand, path: readonly TlaValue[], change: (old: TlaValue) => TlaValue): TlaValue {
-  const [argument, ...rest] = path
+export function changed(value: Operand, path: readonly TlaValue[], change: (old: TlaValue) => TlaValue, from = 0): TlaValue {
+  const argument = path[from]
   if (argument === undefined) return change(listed(value))
   const f = functionIn(value)
   const place = f.placeOf(argument)
   if (place < 0) return f
-  const values = [...f.values]
-  values[place] = changed(values[place] as TlaValue, rest, change)
-  return functionOn(f.domain, values)
+  return functionOn(f.domain, f.values.with(place, changed(f.values[place] as TlaValue, path, change, from + 1)))
 }

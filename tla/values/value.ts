@@ -1,4 +1,5 @@
 /** TLA+ values. Equal ones are the same object, so that comparing them costs nothing however large they are. */
+import { ByHash } from './by-hash.ts'
 
 /** A problem in the evaluation of an expression, which who evaluates it completes with the place. */
 export class TlaProblem extends Error {}
@@ -21,14 +22,13 @@ export class ModelValue {
 export class ListedSet {
   readonly elements: readonly TlaValue[]
   readonly id: number
-  /** The value before it with the same hash. */
-  readonly behind: Composite | null
   text: string | null = null
+  /** Whether `storedValue` knows its text. */
+  isStored = false
   #members: ReadonlySet<TlaValue> | null = null
-  constructor(elements: readonly TlaValue[], id: number, behind: Composite | null) {
+  constructor(elements: readonly TlaValue[], id: number) {
     this.elements = elements
     this.id = id
-    this.behind = behind
   }
   has(value: TlaValue): boolean {
     if (this.elements.length < 9) return this.elements.includes(value)
@@ -44,15 +44,14 @@ export class FunctionValue {
   readonly values: readonly TlaValue[]
   readonly isSequence: boolean
   readonly id: number
-  /** The value before it with the same hash. */
-  readonly behind: Composite | null
   text: string | null = null
-  constructor(domain: ListedSet, values: readonly TlaValue[], isSequence: boolean, id: number, behind: Composite | null) {
+  /** Whether `storedValue` knows its text. */
+  isStored = false
+  constructor(domain: ListedSet, values: readonly TlaValue[], isSequence: boolean, id: number) {
     this.domain = domain
     this.values = values
     this.isSequence = isSequence
     this.id = id
-    this.behind = behind
   }
   /** Where the value for an argument stands; -1 outside the domain. */
   placeOf(argument: TlaValue): number {
@@ -94,8 +93,8 @@ export type Operand = TlaValue | LazySet
 
 const strings = new Map<string, number>()
 type Composite = ListedSet | FunctionValue
-/** By hash, the last one that has it. */
-const composites = new Map<number, Composite>()
+const composites = new ByHash<Composite>()
+const byText = new Map<string, TlaValue>()
 const domains: ListedSet[] = []
 const modelValues = new Map<string, ModelValue>()
 let nextId = 0
@@ -119,13 +118,10 @@ export function setOf(elements: readonly TlaValue[]): ListedSet {
 /** Of elements in order, each once. */
 export function setInOrder(elements: readonly TlaValue[]): ListedSet {
   const hash = hashOf(elements, 1)
-  const last = composites.get(hash) ?? null
-  for (let known = last; known !== null; known = known.behind)
+  for (let known = composites.first(hash); known !== null; known = composites.next(hash))
     if (known instanceof ListedSet && areSame(known.elements, elements)) return known
   // A copy has no room for more, which lists that have grown do.
-  const made = new ListedSet(elements.slice(), nextId++, last)
-  composites.set(hash, made)
-  return made
+  return composites.add(hash, new ListedSet(elements.slice(), nextId++))
 }
 
 export function sequence(values: readonly TlaValue[]): FunctionValue {
@@ -140,12 +136,9 @@ export function functionOn(domain: ListedSet, values: readonly TlaValue[]): Func
 
 function functionWith(domain: ListedSet, values: readonly TlaValue[], isSequence: boolean): FunctionValue {
   const hash = hashOf(values, domain.id + 2)
-  const last = composites.get(hash) ?? null
-  for (let known = last; known !== null; known = known.behind)
+  for (let known = composites.first(hash); known !== null; known = composites.next(hash))
     if (known instanceof FunctionValue && known.domain === domain && areSame(known.values, values)) return known
-  const made = new FunctionValue(domain, values.slice(), isSequence, nextId++, last)
-  composites.set(hash, made)
-  return made
+  return composites.add(hash, new FunctionValue(domain, values.slice(), isSequence, nextId++))
 }
 
 /** 1..n */
@@ -185,10 +178,15 @@ export function functionOf(entries: readonly (readonly [argument: TlaValue, valu
 }
 
 export function placeIn(domain: ListedSet, argument: TlaValue): number {
-  if (domain.elements.length < 9) return domain.elements.indexOf(argument)
+  const { elements } = domain
+  if (elements.length < 9) {
+    // Not `indexOf`, whose call costs more than looking at a few elements.
+    for (let at = 0; at < elements.length; at++) if (elements[at] === argument) return at
+    return -1
+  }
   let known = places.get(domain)
   if (known === undefined) {
-    known = new Map(domain.elements.map((element, i) => [element, i]))
+    known = new Map(elements.map((element, i) => [element, i]))
     places.set(domain, known)
   }
   return known.get(argument) ?? -1
@@ -227,7 +225,8 @@ function rank(value: TlaValue): number {
  */
 export function compare(a: TlaValue, b: TlaValue, areParts = false): number {
   if (a === b) return 0
-  const [left, right] = [rank(a), rank(b)]
+  const left = rank(a)
+  const right = rank(b)
   if (left !== right) {
     // Model values are unlike everything; other values of different kinds are not to be compared.
     if (!areParts && left !== 3 && right !== 3)
@@ -238,17 +237,33 @@ export function compare(a: TlaValue, b: TlaValue, areParts = false): number {
   if (left === 2) return (a as string) < (b as string) ? -1 : 1
   if (left === 3) return (a as ModelValue).name < (b as ModelValue).name ? -1 : 1
   if (left === 4) return compareLists((a as ListedSet).elements, (b as ListedSet).elements)
-  const [f, g] = [a as FunctionValue, b as FunctionValue]
+  const f = a as FunctionValue
+  const g = b as FunctionValue
   return f.domain === g.domain ? compareLists(f.values, g.values) : compareLists(f.domain.elements, g.domain.elements)
 }
 
 function compareLists(a: readonly TlaValue[], b: readonly TlaValue[]): number {
   if (a.length !== b.length) return a.length - b.length
-  for (const [i, value] of a.entries()) {
-    const order = compare(value, b[i] as TlaValue, true)
+  for (let i = 0; i < a.length; i++) {
+    const order = compare(a[i] as TlaValue, b[i] as TlaValue, true)
     if (order !== 0) return order
   }
   return 0
+}
+
+/** The text of a value, by which `storedValue` finds it from now on. */
+export function storedText(value: Exclude<TlaValue, number | boolean>): string {
+  const text = textOf(value)
+  if (value instanceof ListedSet || value instanceof FunctionValue) {
+    if (value.isStored) return text
+    value.isStored = true
+  }
+  byText.set(text, value)
+  return text
+}
+
+export function storedValue(text: string): TlaValue | undefined {
+  return byText.get(text)
 }
 
 /** As TLA+ writes it. */
