@@ -18,6 +18,18 @@ beforeAll(() => {
     join(folder, 'eager.mjs'),
     `import { saving } from ${href(join(root, 'dist/checker/search/journal.js'))}\nsaving.everyMs = 0\nawait import(${href(binary)})\n`,
   )
+  writeFileSync(join(folder, 'Queue.cfg'), 'CONSTANT a = a INIT Init NEXT Next INVARIANT Short CHECK_DEADLOCK FALSE')
+  writeFileSync(
+    join(folder, 'Queue.tla'),
+    String.raw`---- MODULE Queue ----
+EXTENDS Naturals, Sequences
+CONSTANT a
+VARIABLE q
+Init == q = <<>>
+Next == Len(q) < 15 /\ \E e \in {[to |-> {a}], [to |-> {}]} : q' = Append(q, e)
+Short == Len(q) <= 15
+====`,
+  )
 })
 afterAll(() => rmSync(folder, { recursive: true }))
 
@@ -45,6 +57,7 @@ const found = ({ distinct, generated, levels, actions, properties, violations }:
 it.each([
   ['a search of the whole space', ['two-phase-commit', '--set', 'resourceManagers=7']],
   ['a counterexample', ['raft', '--bug', 'vote-without-log-check']],
+  ['a TLA+ specification, whose values the process has not made itself,', ['Queue.tla']],
 ])('%s is the same after kill -9 at any moment', async (_, argv) => {
   await killed(3, [...argv, '--disk', 'kept'])
   for (const levels of [1, 2]) await killed(levels, [...argv, '--resume', 'kept'])

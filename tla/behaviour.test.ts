@@ -184,6 +184,29 @@ Last == pc = 4 => x`
     expect(check(model)).toMatchObject({ verdict: 'holds', distinct: 5 })
   })
 
+  it('tells a truth value in the place of a function from a model value that is spelt like it', () => {
+    const body = "CONSTANT true VARIABLES x, y\nInit == x = <<0, 0>> /\\ y = true\nNext == x' = TRUE /\\ y' = y\nOther == x # true"
+    expect(check(specification(body, 'CONSTANT true = true INIT Init NEXT Next INVARIANT Other'))).toMatchObject({
+      verdict: 'holds',
+      distinct: 2,
+    })
+  })
+
+  it('changes nothing by EXCEPT outside of a domain that has shrunk', () => {
+    const body = "VARIABLE f\nInit == f = <<0, 0>>\nNext == f' = <<0>> \\/ f' = [f EXCEPT ![2] = 1]"
+    expect(check(specification(body, 'INIT Init NEXT Next'))).toMatchObject({ verdict: 'holds', distinct: 3 })
+  })
+
+  it('tells a bound name from a definition of an instance that has the same', () => {
+    const body = "VARIABLE f\nI == INSTANCE One\nInit == f = <<1, 2>>\nNext == f' = [i \\in 1..2 |-> f[I!i]]\nStays == f = <<1, 2>>"
+    expect(check(specification(body, 'INIT Init NEXT Next INVARIANT Stays', { One: 'i == 1' })).verdict).toBe('violated')
+  })
+
+  it('shows the next value of a function that is applied outside its domain', () => {
+    const body = "VARIABLE f\nInit == f = <<0, 0>>\nNext == f' = [f EXCEPT ![1] = 7] /\\ f'[3] = 1"
+    expect(() => check(specification(body, 'INIT Init NEXT Next'))).toThrow('<<7, 0>> is applied to 3')
+  })
+
   it('makes a function of the elements that it had, also after its domain has changed', () => {
     const body = String.raw`VARIABLES f, n
 Init == f = [i \in 1..2 |-> 0] /\ n = 0

@@ -1,5 +1,4 @@
 /** Next as the actions of a model: what each alternative can do in a state. */
-import { ChoicesMade, keyOf } from './outcomes.ts'
 import type { Actions } from './semantics/actions.ts'
 import { type Alternative, alternativesOf } from './semantics/alternatives.ts'
 import { FailedAssert, failure, type Go } from './semantics/code.ts'
@@ -8,6 +7,7 @@ import type { TlaMachine } from './semantics/machine.ts'
 import type { Formula } from './semantics/scope.ts'
 import { answers, type Cells, type Storage, type StoreReads } from './semantics/store.ts'
 import type { SourcePlace } from './syntax/tree.ts'
+import { textOf } from './values/value.ts'
 
 /** An alternative of Next, with all that it can lead to. */
 export interface Way {
@@ -18,7 +18,7 @@ export interface Way {
   /** Whether a state can have more than one successor by it. */
   readonly isChoice: boolean
   /** What tells its outcomes in a state apart. */
-  outcomes(s: Cells): readonly (readonly string[])[]
+  outcomes(s: Cells): string[][]
   take(s: Cells, outcome: readonly string[]): void
   /** What is wrong where an `Assert` fails; else `true`. */
   keepsAsserts(s: Cells): true | string
@@ -27,7 +27,7 @@ export interface Way {
 /** What an alternative can do in states that agree on what was read. */
 interface Found {
   readonly reads: StoreReads
-  readonly outcomes: readonly (readonly string[])[]
+  readonly outcomes: string[][]
   readonly changes: ReadonlyMap<string, TlaMachine['next']>
 }
 
@@ -73,10 +73,9 @@ function wayOf(alternatives: readonly Alternative[], { compiler: { machine }, se
       return go()
     }
   })
-  const nothingChosen = new ChoicesMade()
   let last: Found | null = null
   const lookAt = (s: Cells): Found => {
-    const outcomes: (readonly string[])[] = []
+    const outcomes: string[][] = []
     const changes = new Map<string, TlaMachine['next']>()
     const state = storage.of(s)
     machine.store = state
@@ -84,11 +83,12 @@ function wayOf(alternatives: readonly Alternative[], { compiler: { machine }, se
     machine.next = names.map(() => undefined)
     choices.made.length = 0
     found = () => {
-      let made = nothingChosen
-      for (const value of choices.made) made = made.and(value)
-      while (changes.has(made.key)) made = made.again
-      outcomes.push(made.texts)
-      changes.set(made.key, machine.next.slice())
+      // Ways that make the same choices are numbered.
+      const made = choices.made.map(textOf)
+      let outcome = made
+      for (let time = 2; changes.has(keyOf(outcome)); time++) outcome = [...made, `#${time}`]
+      outcomes.push(outcome)
+      changes.set(keyOf(outcome), [...machine.next])
       return false
     }
     for (const go of gos) go()
@@ -116,4 +116,9 @@ function wayOf(alternatives: readonly Alternative[], { compiler: { machine }, se
       storage.write(s, known.changes.get(keyOf(outcome)) as TlaMachine['next'])
     },
   }
+}
+
+/** No text of a value has such a sign. */
+function keyOf(outcome: readonly string[]): string {
+  return outcome.join('\n')
 }

@@ -136,7 +136,7 @@ export class Entries {
   }
 }
 
-/** The same, quickly, for a step without operations. */
+/** What `#effectOf` gives for a step without operations, which writes each slot once at most. */
 function effectOfWrites({ writes, operations }: Recorded, state: Int32Array, compared: ReadonlySet<number>): EntryEffect {
   const needed = writes.filter((write) => state[write[0]] !== write[1] || !compared.has(write[0]))
   return { changes: needed.filter((write) => compared.has(write[0])), writes: needed, operations }

@@ -21,7 +21,7 @@ export class LikenessForms implements Forms {
 
   constructor(machine: Machine, boundary: Boundary | null, { name, parts }: Likeness) {
     const asked = parts.map((part) => {
-      if (typeof part === 'string') return cellOf(machine, part, name)
+      if (typeof part === 'string') return slotNamed(machine, part, name)
       const value = machine.predicate(name, () => part(machine.view))
       return numbered((state) => value.ask(state))
     })
@@ -36,9 +36,9 @@ export class LikenessForms implements Forms {
   }
 }
 
-function cellOf({ program, values }: Machine, cell: string, likeness: string): Part {
-  const slot = program.shape.slots.findIndex(({ name }) => name === cell)
-  if (slot < 0) throw badModel(`${likeness} of model ${program.model.name} names ${cell}, which is no cell of its state`)
+function slotNamed({ program, values }: Machine, wanted: string, likeness: string): Part {
+  const slot = program.shape.slots.findIndex(({ name }) => name === wanted)
+  if (slot < 0) throw badModel(`${likeness} of model ${program.model.name} names ${wanted}, which is no slot of its state`)
   return { of: (state) => state[slot] as number, size: () => values.sizeOf(slot) }
 }
 

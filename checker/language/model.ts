@@ -80,7 +80,7 @@ export interface TlcWords {
 export interface Likeness {
   /** As results name it. */
   readonly name: string
-  /** Functions of the state, or names of cells. */
+  /** Functions of the state, or names of slots. */
   readonly parts: readonly (string | ((s: StateObject) => unknown))[]
 }
 

@@ -1,5 +1,5 @@
 /** Actions as searches: each way to make one true is a next state. */
-import { contains, type ExceptUpdate, type Expression } from '../syntax/tree.ts'
+import { contains, type ExceptUpdate, type Expression, isBare } from '../syntax/tree.ts'
 import { elementsOf, equal, isIn, isInfinite, listed } from '../values/operators.ts'
 import type { TlaValue } from '../values/value.ts'
 import { bind, conditionOf } from './binders.ts'
@@ -261,7 +261,7 @@ export class Actions {
     if (mode === 'now' && this.#variable(e, scope) === variable) return this.#keep(variable, then)
     const isKept = mode === 'now' && variable < machine.names.length
     const patch = isKept
-      ? (this.#patch(variable, e, scope) ?? this.#setPatch(variable, e, scope) ?? this.#partly(variable, e, scope))
+      ? (this.#patch(variable, e, scope) ?? this.#setPatch(variable, e, scope) ?? this.#elementPatch(variable, e, scope))
       : null
     const { run } = this.#compiler.code(e, scope, mode)
     return () => {
@@ -292,25 +292,29 @@ export class Actions {
     const machine = this.#machine
     const updates = e.updates.flatMap(inside).map((update) => updateOf(this.#compiler, update, scope, 'now'))
     return () => {
-      const root = machine.store?.partsOf(variable) ?? null
-      if (root === null || root.domain === null) return null
+      const { store } = machine
+      const root = store?.partsOf(variable) ?? null
+      if (store === null || root === null || root.domain === null) return null
       const changes = new Map<VariablePart, TlaValue>()
       for (const { path, change } of updates) {
         const to = path()
         const part = partAt(root, to)
         // One within another: the function is changed as a whole.
         if (part === null || [...changes.keys()].some((other) => other.path.length !== part.path.length)) return null
-        changes.set(part, change(changes.get(part) ?? machine.nowAt(variable, part.path), to.slice(part.path.length)))
+        // In this state, it may be a function with another domain.
+        const old = changes.get(part) ?? store.part(part)
+        if (old === null) return null
+        changes.set(part, change(old, to.slice(part.path.length)))
       }
       return { changes }
     }
   }
 
   /** `[i \in S |-> ... x[i] ...]` needs no element that stays as it is, and the function as a whole need not be made. */
-  #partly(variable: number, e: Expression, scope: Scope): (() => Patch | null) | null {
+  #elementPatch(variable: number, e: Expression, scope: Scope): (() => Patch | null) | null {
     if (e.kind === 'let') {
       const { scope: inner, fresh } = this.#compiler.define(e.definitions, scope)
-      const patch = this.#partly(variable, e.body, inner)
+      const patch = this.#elementPatch(variable, e.body, inner)
       return patch && this.#fresh(fresh, patch)
     }
     if (e.kind !== 'function') return null
@@ -322,12 +326,11 @@ export class Actions {
     const inner = scope.with(names)
     const isElement = (part: Expression): boolean =>
       part.kind === 'apply' &&
-      part.argument.kind === 'name' &&
+      isBare(part.argument) &&
       part.argument.name === name &&
-      part.function.kind === 'name' &&
-      part.function.path.length === 0 &&
+      isBare(part.function) &&
       this.#variable(part.function, inner) === variable
-    // Else it is written without being read.
+    // A patch reads the function, which is not worth it where the rule does not.
     if (!contains(e.body, isElement)) return null
     /** What an element becomes; `null` where it stays. */
     const elementBy = (body: Expression): (() => TlaValue | null) => {

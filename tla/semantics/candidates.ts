@@ -1,5 +1,5 @@
 /** Of a set in the state whose elements are known to be among some, those that a quantifier has to ask for. */
-import type { Bound, Expression } from '../syntax/tree.ts'
+import { type Bound, type Expression, isBare } from '../syntax/tree.ts'
 import { common, elementsOf, isInfinite, listed, sizeOf, subsets } from '../values/operators.ts'
 import type { ListedSet, Operand, TlaValue } from '../values/value.ts'
 import { opened } from './calls.ts'
@@ -87,7 +87,7 @@ export function commonSubsets(
   const first = condition?.kind === 'and' ? condition.parts[0] : condition
   if (set?.kind !== 'name' || set.name !== 'SUBSET' || first?.kind !== 'name' || first.name !== '\\subseteq') return null
   const [some, within] = first.args as [Expression, Expression]
-  if (some.kind !== 'name' || some.name !== name || mentions(within, name)) return null
+  if (!isBare(some) || some.name !== name || mentions(within, name)) return null
   const [all, limit] = [set.args[0] as Expression, within].map((one) => compiler.code(one, scope, 'now')) as [Code, Code]
   if (limit.level === 2) return null
   return () => {

@@ -1,7 +1,7 @@
 /** What expressions read while they run: locals, the state, and what is known of the next one. */
 import { isIn } from '../values/operators.ts'
 import { FunctionValue, type ListedSet, NoValueYet, type Operand, setOf, TlaProblem, type TlaValue, textOf } from '../values/value.ts'
-import { type Changes, type VariablePart, withChanges } from './parts.ts'
+import { type Changes, partAt, type VariablePart, withChanges } from './parts.ts'
 import type { Callable, Mode } from './scope.ts'
 
 /** The variables of a state. */
@@ -175,7 +175,10 @@ export class TlaMachine {
       if (!changed.every((argument, i) => i >= path.length || argument === path[i])) continue
       return changed.length > path.length ? path.reduce(applied, this.nextOf(variable)) : path.slice(changed.length).reduce(applied, value)
     }
-    return this.nowAt(variable, path)
+    // Outside of the domain, the error has to show the function as it will be.
+    return partAt(this.store?.partsOf(variable) as VariablePart, path) === null
+      ? path.reduce(applied, this.nextOf(variable))
+      : this.nowAt(variable, path)
   }
 }
 

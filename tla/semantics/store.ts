@@ -3,19 +3,8 @@ import type { Slot } from '../../checker/index.ts'
 import { anyOf, cell, type KnownSet, type SetDraft, set, setAmong } from '../../checker/language/slots.ts'
 import { badModel } from '../../core/errors.ts'
 import { listed, sizeOf } from '../values/operators.ts'
-import {
-  FunctionValue,
-  functionOn,
-  ListedSet,
-  type Operand,
-  placeIn,
-  setOf,
-  storedText,
-  storedValue,
-  TlaProblem,
-  type TlaValue,
-  textOf,
-} from '../values/value.ts'
+import { storedText, storedValue } from '../values/stored.ts'
+import { FunctionValue, functionOn, ListedSet, type Operand, placeIn, setOf, TlaProblem, type TlaValue, textOf } from '../values/value.ts'
 import { applied, knownMax, type Patch, type SetPatch, same, type TlaMachine, type VariableStore } from './machine.ts'
 import { partOf, type VariablePart, withChanges } from './parts.ts'
 
@@ -119,7 +108,7 @@ export class Storage {
   exchanged(held: Stored, after: (value: TlaValue) => TlaValue): Stored {
     if (!Array.isArray(held)) return encoded(after(decoded(held)))
     const [whole, ...signs] = held as readonly string[]
-    return [String(encoded(after(decoded(whole as string)))), ...signs]
+    return [storedText(after(decoded(whole as string))), ...signs]
   }
 
   partsOf(variable: number): VariablePart {
@@ -216,7 +205,7 @@ export class Storage {
     else if (value instanceof FunctionValue && value.domain === domain)
       for (let i = 0; i < parts.length; i++) this.#put(s, parts[i] as VariablePart, value.values[i] as TlaValue)
     else {
-      const whole = [String(encoded(value)), ...path.map(() => '')]
+      const whole = [storedText(value), ...path.map(() => '')]
       for (const slot of slots) s[slot] = whole
     }
   }
@@ -234,8 +223,7 @@ function encoded(value: TlaValue): number | boolean | string {
 }
 
 function decoded(stored: Stored): TlaValue {
-  // Numbers and truth values are texts, too, where they stand in the place of a function.
-  return typeof stored === 'string' ? (storedValue(stored) ?? (JSON.parse(stored) as number | boolean)) : (stored as number | boolean)
+  return typeof stored === 'string' ? storedValue(stored) : (stored as number | boolean)
 }
 
 /** A state of the model as expressions see it. What was asked once is not asked again. */

@@ -108,3 +108,8 @@ export function contains(whole: Expression, isSo: (part: Expression) => boolean)
     typeof node === 'object' && node !== null && (('kind' in node && isSo(node as Expression)) || Object.values(node).some(has))
   return has(whole)
 }
+
+/** A name by itself: without arguments, and of no instance. */
+export function isBare(e: Expression): e is Extract<Expression, { kind: 'name' }> {
+  return e.kind === 'name' && e.args.length === 0 && e.path.length === 0
+}

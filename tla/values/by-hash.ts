@@ -14,7 +14,7 @@ export class ByHash<T> {
     return this.next(hash)
   }
 
-  /** Another one with the hash that `first` was asked for. */
+  /** Another one with the hash that `first` was asked for last. Nothing may have been added since. */
   next(hash: number): T | null {
     const index = this.#index
     const mask = index.length - 2

@@ -23,7 +23,7 @@ export class ListedSet {
   readonly elements: readonly TlaValue[]
   readonly id: number
   text: string | null = null
-  /** Whether `storedValue` knows its text. */
+  /** Whether `stored.ts` knows its text. */
   isStored = false
   #members: ReadonlySet<TlaValue> | null = null
   constructor(elements: readonly TlaValue[], id: number) {
@@ -45,7 +45,7 @@ export class FunctionValue {
   readonly isSequence: boolean
   readonly id: number
   text: string | null = null
-  /** Whether `storedValue` knows its text. */
+  /** Whether `stored.ts` knows its text. */
   isStored = false
   constructor(domain: ListedSet, values: readonly TlaValue[], isSequence: boolean, id: number) {
     this.domain = domain
@@ -94,7 +94,6 @@ export type Operand = TlaValue | LazySet
 const strings = new Map<string, number>()
 type Composite = ListedSet | FunctionValue
 const composites = new ByHash<Composite>()
-const byText = new Map<string, TlaValue>()
 const domains: ListedSet[] = []
 const modelValues = new Map<string, ModelValue>()
 let nextId = 0
@@ -249,21 +248,6 @@ function compareLists(a: readonly TlaValue[], b: readonly TlaValue[]): number {
     if (order !== 0) return order
   }
   return 0
-}
-
-/** The text of a value, by which `storedValue` finds it from now on. */
-export function storedText(value: Exclude<TlaValue, number | boolean>): string {
-  const text = textOf(value)
-  if (value instanceof ListedSet || value instanceof FunctionValue) {
-    if (value.isStored) return text
-    value.isStored = true
-  }
-  byText.set(text, value)
-  return text
-}
-
-export function storedValue(text: string): TlaValue | undefined {
-  return byText.get(text)
 }
 
 /** As TLA+ writes it. */

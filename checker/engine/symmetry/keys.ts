@@ -11,7 +11,7 @@ const nothing = 1
 
 interface Process {
   readonly id: number
-  /** Slots that are its own, or of none that it can be exchanged for. */
+  /** Its own slots, and those that stay in place however its list is ordered. */
   readonly slots: readonly number[]
   /** By slot, what its values say of it. */
   readonly says: readonly Becomes[]

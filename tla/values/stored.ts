@@ -1,0 +1,57 @@
+/** Values as the texts that stand for them in the states of a model. */
+import { invariant } from '../../core/invariant.ts'
+import { FunctionValue, functionOf, ListedSet, modelValue, sequence, setOf, type TlaValue, textOf } from './value.ts'
+
+const byText = new Map<string, TlaValue>()
+
+export function storedText(value: TlaValue): string {
+  const text = textOf(value)
+  if (value instanceof ListedSet || value instanceof FunctionValue) {
+    if (value.isStored) return text
+    value.isStored = true
+  }
+  byText.set(text, value)
+  return text
+}
+
+export function storedValue(text: string): TlaValue {
+  const known = byText.get(text)
+  if (known !== undefined) return known
+  // Another process has stored it, in a search that is gone on with.
+  const value = valueIn(text)
+  byText.set(text, value)
+  return value
+}
+
+const token = /"(?:[^"\\]|\\.)*"|<<|>>|\|->|:>|@@|[[\]{}(),]|[^\s[\]{}(),>]+/g
+
+/** The inverse of `textOf`. */
+export function valueIn(text: string): TlaValue {
+  const tokens = text.match(token) ?? []
+  let at = 0
+  const next = (): string => {
+    const found = tokens[at++]
+    invariant(found !== undefined, 'a stored value is whole')
+    return found
+  }
+  const until = <T>(end: string, member: () => T): T[] => {
+    const members: T[] = []
+    for (; tokens[at] !== end; members.push(member())) if (members.length > 0) at++
+    at++
+    return members
+  }
+  const entry = (argument: TlaValue): [TlaValue, TlaValue] => {
+    at++
+    return [argument, value()]
+  }
+  const value = (): TlaValue => {
+    const first = next()
+    if (first === '{') return setOf(until('}', value))
+    if (first === '<<') return sequence(until('>>', value))
+    if (first === '[') return functionOf(until(']', () => entry(next())))
+    if (first === '(') return functionOf(until(')', () => entry(value())))
+    if (first === 'TRUE' || first === 'FALSE') return first === 'TRUE'
+    return /^(".*|-?\d+)$/s.test(first) ? (JSON.parse(first) as string | number) : modelValue(first)
+  }
+  return value()
+}
