@@ -88,7 +88,11 @@ function* exploreOnce(model: Model, options: CheckOptions, unreduced: string | n
 export function requireKeepable({ alikeBy }: Program, { strategy = 'bfs', symmetry }: CheckOptions): void {
   if (strategy !== 'bfs' || symmetry === true)
     throw new UserError('bad-option', 'only a breadth-first search without symmetry can be kept and gone on with')
-  if (alikeBy !== null) throw new UserError('bad-option', `only a search without ${alikeBy.name} can be kept and gone on with`)
+  if (alikeBy !== null)
+    throw new UserError(
+      'bad-option',
+      `only a search without ${alikeBy.name} can be kept and gone on with; remove it, or check without --disk`,
+    )
 }
 
 /**

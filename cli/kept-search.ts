@@ -32,7 +32,7 @@ import { requireNewFolder } from './files.ts'
 import type { LoadedModel } from './load-model.ts'
 import { packageBuild } from './package.ts'
 import type { CheckRequest } from './reproduce.ts'
-import { editionOf } from './sweep/edition.ts'
+import { differences, type Edition, editionOf } from './sweep/edition.ts'
 
 const count = z.int().min(0)
 const counts = z.array(count)
@@ -70,6 +70,7 @@ const keptSchema = z.object({
 
 type Kept = Omit<z.infer<typeof keptSchema>, 'checkpoint'> & { readonly checkpoint: Checkpoint }
 
+const modelFiles = 'version of the model files'
 const anew = 'begin anew with --disk in another folder'
 
 /** What precedes each block: its states, the words of each, and the bytes and the checksum of what follows. */
@@ -85,7 +86,7 @@ interface Searched {
 function identityOf({ instance, loaded, request }: Searched): Kept['of'] {
   return {
     model: loaded.model.name,
-    'version of the model files': editionOf(loaded.parts),
+    [modelFiles]: editionOf(loaded.parts),
     'version of counterpoint': packageBuild(),
     'set of constants': instance.constants,
     'set of bugs': instance.bugs,
@@ -134,7 +135,9 @@ export function keptSearch(
     const other = Object.keys({ ...of, ...kept.of }).filter(
       (name) => canonicalKey(of[name] ?? null) !== canonicalKey(kept.of[name] ?? null),
     )
-    if (other.length > 0) throw refuse(`that search has another ${other.join(', ')}; give what it was begun with, or ${anew}`)
+    const files = differences(of[modelFiles] as Edition, (kept.of[modelFiles] ?? {}) as Edition)
+    const named = other.map((name) => (name === modelFiles ? `${name} (${files.join(', ')})` : name))
+    if (other.length > 0) throw refuse(`that search has another ${named.join(', ')}; give what it was begun with, or ${anew}`)
   }
   let bytes = kept?.bytes ?? 0
   requireNewFolder(folder, cwd, flag)

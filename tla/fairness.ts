@@ -1,7 +1,9 @@
 /** The fairness that a specification promises: of whole alternatives of Next where it can be, which costs least, and of steps otherwise. */
 import type { FairSteps, FairUnit } from '../checker/language/fairness.ts'
 import type { Layout } from '../checker/language/state.ts'
+import { memoize } from '../core/collections.ts'
 import type { TemporalClaim } from './semantics/formulas.ts'
+import { Meanings } from './semantics/meaning.ts'
 import type { Cells } from './semantics/store.ts'
 import type { Specification } from './specification.ts'
 import type { Way } from './ways.ts'
@@ -17,6 +19,8 @@ export const none: FairnessUnits = { unitOf: () => null, steps: {} }
 export function fairnessOf(specification: Specification): FairnessUnits {
   const units = new Map<Way, FairUnit>()
   const steps: Record<string, FairSteps<Layout>> = {}
+  const meanings = new Meanings()
+  const meaningsOf = memoize((way: Way) => way.alternatives.map((one) => meanings.of(one)))
   const all = [...specification.actions.values()].flat()
   for (const [i, claim] of specification.promises.entries()) {
     const name = `${claim.kind === 'last' ? 'promise' : claim.strength === 'weak' ? 'WF' : 'SF'} ${i + 1}`
@@ -25,11 +29,12 @@ export function fairnessOf(specification: Specification): FairnessUnits {
       continue
     }
     const { strength } = claim
-    const keys = specification.alternativesIn(claim)
-    const covered = all.filter((way) => way.keys.some((key) => keys?.has(key)))
+    const wanted = new Set(specification.alternativesIn(claim)?.map((one) => meanings.of(one)))
+    const covered = all.filter((way) => meaningsOf(way).some((meaning) => wanted.has(meaning)))
+    const found = new Set(covered.flatMap((way) => meaningsOf(way)))
+    const isWhole = wanted.size > 0 && found.size === wanted.size && [...found].every((meaning) => wanted.has(meaning))
     // An action is enabled also where ACTION_CONSTRAINT leaves out all its steps.
-    const isWhole = !specification.leavesOutSteps && covered.every((way) => way.keys.every((key) => keys?.has(key) && !units.has(way)))
-    if (keys !== null && isWhole && covered.reduce((count, way) => count + way.keys.length, 0) === keys.size)
+    if (isWhole && !specification.leavesOutSteps && !covered.some((way) => units.has(way)))
       for (const way of covered) units.set(way, { key: name, name, strength })
     else {
       const { takes, enabled } = stepsOf(specification, claim)

@@ -1,10 +1,9 @@
 /** `counterpoint/tla`: TLA+ specifications, unchanged, as models. */
-import { existsSync, readFileSync } from 'node:fs'
-import { basename, dirname, join } from 'node:path'
+import { existsSync } from 'node:fs'
+import { basename } from 'node:path'
 import type { Model } from '../checker/index.ts'
 import { UserError } from '../core/errors.ts'
-import { decodeText } from '../traces/text/text-file.ts'
-import { configurationBeside } from './files.ts'
+import { configurationBeside, moduleBeside, readText } from './files.ts'
 import { modelOf } from './model.ts'
 import { parseConfiguration } from './syntax/configuration.ts'
 import { parseModule } from './syntax/parser.ts'
@@ -25,18 +24,9 @@ export function loadTla(path: string, options: TlaOptions = {}): Model {
   if (!existsSync(path)) throw new UserError('bad-file', `${path}: file not found; give the path of a .tla file`)
   if (!existsSync(config))
     throw new UserError('bad-file', `${config}: file not found; a specification needs a configuration, which says what to check`)
-  const folder = dirname(path)
   const read = (name: string): { text: string; file: string } | null => {
-    const file = join(folder, `${name}.tla`)
-    return existsSync(file) ? { text: readText(file), file: basename(file) } : null
+    const file = moduleBeside(path, name)
+    return file === null ? null : { text: readText(file), file: basename(file) }
   }
   return modelOf(parseModule(readText(path), basename(path)), read, parseConfiguration(readText(config), basename(config)), basename(path))
-}
-
-function readText(path: string): string {
-  try {
-    return decodeText(readFileSync(path))
-  } catch (error) {
-    throw new UserError('bad-file', `${path}: cannot be read as text (${(error as Error).message}); save it as UTF-8`)
-  }
 }

@@ -222,9 +222,11 @@ function propertiesOf(
     const claims = specification.claims(name)
     // It says something of each element of an empty set.
     if (claims.length === 0) all[name] = on.always(specification.sentence(name), () => true)
-    for (const claim of claims) {
+    for (const [i, claim] of claims.entries()) {
       const count = Object.keys(all).filter((known) => known === name || known.startsWith(`${name}.`)).length
-      all[count === 0 ? name : `${name}.${count + 1}`] = propertyOf(on, specification, name, claim)
+      const property = propertyOf(on, specification, name, claim)
+      const sentence = claims.length === 1 ? property.sentence : `part ${i + 1} of ${claims.length}: ${property.sentence}`
+      all[count === 0 ? name : `${name}.${count + 1}`] = { ...property, sentence, partOf: name }
     }
   }
   if (Object.keys(all).length === 0) all['assumptions'] = on.always('every ASSUME is true', () => true)

@@ -3,7 +3,7 @@ import type { Likeness } from '../checker/language/model.ts'
 import { UserError } from '../core/errors.ts'
 import { Actions } from './semantics/actions.ts'
 import { treatsAlike } from './semantics/alike.ts'
-import { alternativesOf } from './semantics/alternatives.ts'
+import { type Alternative, alternativesOf } from './semantics/alternatives.ts'
 import { opened } from './semantics/calls.ts'
 import { failure, type Go } from './semantics/code.ts'
 import { Compiler } from './semantics/expressions.ts'
@@ -192,10 +192,9 @@ export class Specification {
     const machine = this.#machine
     const { choices } = this.#search
     const before = choices.count
-    const wasEnabling = this.#compiler.isEnabling
-    this.#compiler.isEnabling ||= isAny
-    const go = this.#search.search(action, scope, 'now', () => true)
-    this.#compiler.isEnabling = wasEnabling
+    const go = this.#compiler.withEnabling(isAny ? scope : this.#compiler.enabling, () =>
+      this.#search.search(action, scope, 'now', () => true),
+    )
     choices.count = before
     return () => {
       const { next, after } = machine
@@ -372,10 +371,10 @@ export class Specification {
     return this.#machine.names.filter((name) => !known.includes(name))
   }
 
-  /** The alternatives of Next that fairness is about, by their keys; `null` where it is not about whole ones. */
-  alternativesIn({ steps, args, ...formula }: Extract<TemporalClaim, { kind: 'fair' }>): ReadonlySet<string> | null {
+  /** The alternatives that fairness is about; `null` where it is not about all their steps. */
+  alternativesIn({ steps, ...formula }: Extract<TemporalClaim, { kind: 'fair' }>): readonly Alternative[] | null {
     if (steps.kind !== 'angle' || this.#outside({ ...formula, body: steps.variables }).length > 0) return null
-    return new Set(alternativesOf(this.#compiler, formula, { name: '', args }).map(({ key }) => key))
+    return alternativesOf(this.#compiler, formula, { name: '', args: [] })
   }
 }
 

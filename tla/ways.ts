@@ -12,7 +12,7 @@ import { textOf } from './values/value.ts'
 /** An alternative of Next, with all that it can lead to. */
 export interface Way {
   readonly args: readonly string[]
-  readonly keys: readonly string[]
+  readonly alternatives: readonly Alternative[]
   /** Its first alternative, as it is written. */
   readonly written: Pick<Alternative, 'name' | 'body' | 'parameters'>
   /** Whether a state can have more than one successor by it. */
@@ -73,6 +73,7 @@ function wayOf(alternatives: readonly Alternative[], { compiler: { machine }, se
       return go()
     }
   })
+  const isChoice = alternatives.length > 1 || choices.count > before
   let last: Found | null = null
   const lookAt = (s: Cells): Found => {
     const outcomes: string[][] = []
@@ -84,7 +85,7 @@ function wayOf(alternatives: readonly Alternative[], { compiler: { machine }, se
     choices.made.length = 0
     found = () => {
       // Ways that make the same choices are numbered.
-      const made = choices.made.map(textOf)
+      const made = isChoice ? choices.made.map(textOf) : []
       let outcome = made
       for (let time = 2; changes.has(keyOf(outcome)); time++) outcome = [...made, `#${time}`]
       outcomes.push(outcome)
@@ -92,14 +93,15 @@ function wayOf(alternatives: readonly Alternative[], { compiler: { machine }, se
       return false
     }
     for (const go of gos) go()
+    if (!isChoice && outcomes.length > 1) throw failure(alternatives[0]?.body.place, hiddenChoice)
     last = { reads: state.reads, outcomes, changes }
     return last
   }
   return {
     args: alternatives[0]?.args ?? [],
-    keys: alternatives.map(({ key }) => key),
+    alternatives,
     written: alternatives[0] as Alternative,
-    isChoice: alternatives.length > 1 || choices.count > before,
+    isChoice,
     outcomes: (s) => lookAt(s).outcomes,
     keepsAsserts: (s) => {
       try {
@@ -117,6 +119,9 @@ function wayOf(alternatives: readonly Alternative[], { compiler: { machine }, se
     },
   }
 }
+
+const hiddenChoice =
+  'this action chooses among next states behind => or deep in a recursion, which is not supported; choose outside of it, or write IF for =>'
 
 /** No text of a value has such a sign. */
 function keyOf(outcome: readonly string[]): string {

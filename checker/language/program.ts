@@ -150,7 +150,7 @@ export function program(model: Model, options: ProgramOptions = {}): Program {
         )
       : [],
     properties: select(model.name, all, options.properties, spec.done !== undefined),
-    unchecked: [...all.keys(), ...(spec.done ? [deadlockProperty] : [])].filter((name) => !wanted(options.properties, name)),
+    unchecked: [...all.keys(), ...(spec.done ? [deadlockProperty] : [])].filter((name) => !wanted(options.properties, name, all.get(name))),
     initially: test('initially'),
     done: wanted(options.properties, deadlockProperty) ? test('done') : null,
     boundary: keeps && ((s) => keeps.inside(s) || [...keeps.unless.values()].some((property) => isViolated(property, s))),
@@ -306,8 +306,8 @@ function checkSteps(model: string, layout: Layout, properties: ReadonlyMap<strin
   }
 }
 
-function wanted(names: readonly string[] | undefined, name: string): boolean {
-  return names === undefined || names.length === 0 || names.includes(name)
+function wanted(names: readonly string[] | undefined, name: string, { partOf = name }: Pick<Property, 'partOf'> = {}): boolean {
+  return names === undefined || names.length === 0 || names.includes(name) || names.includes(partOf)
 }
 
 function select(
@@ -320,5 +320,5 @@ function select(
   for (const name of names ?? []) {
     if (!known.includes(name)) throw new UserError('unknown-property', `model ${model}: unknown property "${name}"${suggest(name, known)}`)
   }
-  return new Map([...all].filter(([name]) => wanted(names, name)))
+  return new Map([...all].filter(([name]) => wanted(names, name, all.get(name))))
 }

@@ -86,7 +86,10 @@ export interface LivenessProperty {
   readonly step: ((before: StateObject, after: StateObject) => unknown) | null
 }
 /** A property with its types erased. */
-export type Property = StateProperty | StepProperty | LivenessProperty
+export type Property = (StateProperty | StepProperty | LivenessProperty) & {
+  /** Of one of the properties that a formula was taken apart into, the name of the formula: whoever asks for that gets them all. */
+  readonly partOf?: string
+}
 export type PropertyRecord = Readonly<Record<string, Property>>
 
 type Erased = ((s: StateObject) => unknown) | Readonly<Record<string, (s: StateObject) => unknown>>

@@ -39,15 +39,16 @@ it('the same files come to the same in other folders, and each that differs is n
 
 it('a specification is made of its configuration and of the modules that it names', () => {
   const texts = {
-    'Spec.tla': 'EXTENDS Naturals, Base\nInner == INSTANCE inner',
+    'Spec.tla': 'EXTENDS Naturals, (* Other *) Base\nOther == LET I == INSTANCE Inner IN 1',
     'Base.tla': 'LOCAL INSTANCE Deep',
-    'Inner.tla': '',
+    'Inner.tla': 'not ( understood',
     'Deep.tla': '',
     'Other.tla': 'EXTENDS Spec',
     'Spec.cfg': '',
     'small.cfg': '',
   }
-  for (const [name, text] of Object.entries(texts)) writeFileSync(join(folder, name), text)
+  for (const [name, text] of Object.entries(texts))
+    writeFileSync(join(folder, name), name.endsWith('.tla') ? `---- MODULE ${name.slice(0, -4)} ----\n${text}\n====` : text)
   const named = (config?: string) => specificationFiles(join(folder, 'Spec.tla'), config).map((file) => file.slice(folder.length + 1))
   expect(named()).toEqual(['Spec.tla', 'Spec.cfg', 'Base.tla', 'Inner.tla', 'Deep.tla'])
   expect(named(join(folder, 'small.cfg'))).toEqual(['Spec.tla', 'small.cfg', 'Base.tla', 'Inner.tla', 'Deep.tla'])

@@ -15,6 +15,7 @@ describe('the checks of a sweep', () => {
     ])
     expect(variants({ sweep: ['drift=-1..0'], seeds: '7..8' }, { strategy: 'pct' })).toEqual(['2 -1 7', '2 -1 8', '2 0 7', '2 0 8'])
     expect(variants({ sweep: ['a=1,1,2'] })).toEqual(['2 1 ', '2 2 '])
+    expect(variants({ sweep: ['C={},{c1, c2}, {{a,b},{c}}'] })).toEqual(['2 {} ', '2 {c1, c2} ', '2 {{a,b},{c}} '])
   })
 
   it.each([

@@ -39,7 +39,7 @@ export function requestsOf(request: CheckRequest, { sweep = [], seeds }: Sweep):
 function valuesOf(text: string, option: string): readonly string[] {
   const [, from, to] = /^(-?\d+)\.\.(-?\d+)$/.exec(text) ?? []
   if (from === undefined || to === undefined) {
-    const values = text.split(',').map((value) => value.trim())
+    const values = listed(text).map((value) => value.trim())
     if (values.every((value) => value !== '' && !value.includes('..'))) return [...new Set(values)]
     throw new UserError('bad-option', `${option}${quoted(text)}: expected a range such as 3..5, or values such as 3,5`)
   }
@@ -47,4 +47,14 @@ function valuesOf(text: string, option: string): readonly string[] {
   if (first > last) throw new UserError('bad-option', `${option}${text}: the range is empty; write ${last}..${first}`)
   if (last - first >= requestsMax) throw new UserError('bad-option', `${option}${text}: the range has more than ${requestsMax} values`)
   return Array.from({ length: last - first + 1 }, (_, i) => `${first + i}`)
+}
+
+/** Commas within a set, as TLA+ has them for constants, separate nothing. */
+function listed(text: string): readonly string[] {
+  const values: string[] = []
+  for (const piece of text.split(',')) {
+    const last = values.at(-1) ?? ''
+    values.push(last.split('{').length > last.split('}').length ? `${values.pop()},${piece}` : piece)
+  }
+  return values
 }

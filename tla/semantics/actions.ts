@@ -4,7 +4,7 @@ import { elementsOf, equal, isIn, isInfinite, listed } from '../values/operators
 import type { TlaValue } from '../values/value.ts'
 import { bind, conditionOf } from './binders.ts'
 import { enter } from './calls.ts'
-import { singles } from './candidates.ts'
+import { mentions, singles } from './candidates.ts'
 import { failure, type Go, placed, ReadTooEarly } from './code.ts'
 import type { Compiler } from './expressions.ts'
 import { updateOf } from './functions.ts'
@@ -168,6 +168,8 @@ export class Actions {
           e.name === '=' ? this.#assign(variable, right, scope, mode, then) : this.#choose(variable, right, scope, mode, then),
         )
     }
+    if (left !== undefined && right !== undefined && e.name === '=>' && e.path.length === 0)
+      return this.#implied(e, left, right, scope, mode, then)
     const { binding } = this.#compiler.resolve(e, scope)
     if (binding === composition) return this.#compose(left as Expression, right as Expression, scope, then)
     if (binding.kind === 'operator')
@@ -176,6 +178,17 @@ export class Actions {
     if (binding.kind === 'expression' || (binding.kind === 'late' && mode === 'next'))
       return this.search(binding.body, binding.scope, mode, then)
     return this.#test(e, scope, mode, then)
+  }
+
+  /** Steps of stored traces have no argument for what is chosen behind `=>`, so nothing there is counted. */
+  #implied(e: Expression, condition: Expression, action: Expression, scope: Scope, mode: Mode, then: Go): Go {
+    if (this.#isPredicate(action, scope, mode)) return this.#test(e, scope, mode, then)
+    const [{ count }, assigned] = [this.choices, this.#assignments]
+    const { run: isSo } = this.#compiler.test(condition, scope, mode)
+    const search = this.search(action, scope, mode, then)
+    this.choices.count = count
+    this.#assignments = assigned
+    return testOrSearch(this.#compiler.test(e, scope, mode).run, () => (isSo() ? search() : then()), then)
   }
 
   #call(operator: Operator, { args, place }: Extract<Expression, { kind: 'name' }>, scope: Scope, mode: Mode, then: Go): Go {
@@ -194,16 +207,7 @@ export class Actions {
       this.choices.count = count
       return () => test() && then()
     }
-    const search = placed(e.place, call)
-    return () => {
-      try {
-        if (!test()) return false
-      } catch (error) {
-        if (error instanceof ReadTooEarly) return search()
-        throw error
-      }
-      return then()
-    }
+    return testOrSearch(test, placed(e.place, call), then)
   }
 
   /** One step and then another, as one. */
@@ -250,8 +254,10 @@ export class Actions {
   #variable(e: Expression, scope: Scope): number | null {
     if (e.kind !== 'name' || e.args.length > 0 || scope.get(e.path[0]?.name ?? e.name) === undefined) return null
     const { binding } = this.#compiler.resolve(e, scope)
-    if (binding.kind === 'expression' && binding.mapped !== undefined && this.#compiler.isEnabling)
-      return this.#compiler.mappedVariable(binding, binding.mapped)
+    if (binding.kind === 'expression' && binding.mapped !== undefined)
+      return this.#compiler.isFree(binding.mapped)
+        ? this.#compiler.mappedVariable(binding, binding.mapped)
+        : this.#variable(binding.body, binding.scope)
     return binding.kind === 'variable' ? binding.index : null
   }
 
@@ -403,7 +409,7 @@ export class Actions {
       if (variable !== null) return this.#keep(variable, then)
       const { binding } = this.#compiler.resolve(e, scope)
       if (binding.kind === 'operator' && binding.parameters.length === 0) return this.#unchanged(binding.body, binding.scope, then)
-      if (binding.kind === 'expression') return this.#unchanged(binding.body, binding.scope, then)
+      if (binding.kind === 'expression' || binding.kind === 'late') return this.#unchanged(binding.body, binding.scope, then)
     }
     return this.#test({ place: e.place, kind: 'unchanged', body: e }, scope, 'now', then)
   }
@@ -418,9 +424,23 @@ export class Actions {
   }
 }
 
+/** Searches only where the test reads a variable that has no next value yet. */
+function testOrSearch(test: () => boolean, search: Go, then: Go): Go {
+  return () => {
+    try {
+      if (!test()) return false
+    } catch (error) {
+      if (error instanceof ReadTooEarly) return search()
+      throw error
+    }
+    return then()
+  }
+}
+
 /** `![a] = [@ EXCEPT !.b = 1]` says `![a].b = 1`. */
 function inside(update: ExceptUpdate): ExceptUpdate[] {
   const { path, value } = update
   if (value.kind !== 'except' || value.function.kind !== 'name' || value.function.name !== '@') return [update]
+  if (value.updates.some((inner) => mentions(inner.path, '@'))) return [update]
   return value.updates.flatMap((inner) => inside({ path: [...path, ...inner.path], value: inner.value }))
 }

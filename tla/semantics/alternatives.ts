@@ -1,13 +1,14 @@
 /** Next, taken apart: each alternative is an action of its own, for each element of constant sets that it exists for. */
+import { isUserError } from '../../core/errors.ts'
 import type { Bound, Expression, SourcePlace } from '../syntax/tree.ts'
 import { combinations, elementsOf, listed } from '../values/operators.ts'
-import { type FunctionValue, type Operand, type TlaValue, textOf } from '../values/value.ts'
+import { type FunctionValue, TlaProblem, type TlaValue, textOf } from '../values/value.ts'
 import { enter } from './calls.ts'
-import { candidatesOf, remainderOf, singles } from './candidates.ts'
+import { candidatesOf, mentions, remainderOf, singles } from './candidates.ts'
 import { failure, none } from './code.ts'
 import type { Compiler } from './expressions.ts'
 import type { Candidates } from './machine.ts'
-import type { Binding, Code, Formula, Operator, Scope } from './scope.ts'
+import type { Binding, Code, Formula, Scope } from './scope.ts'
 
 export interface Alternative extends Formula {
   /** The operator that it is the body of. */
@@ -16,8 +17,6 @@ export interface Alternative extends Formula {
   readonly args: readonly string[]
   /** What is known of the arguments of that operator, by the names of its parameters. */
   readonly parameters: readonly (readonly [name: string, value: TlaValue])[]
-  /** Equal for the same alternative, wherever it is reached from. */
-  readonly key: string
   /** What must be true before it is looked at. */
   readonly guards: readonly Formula[]
 }
@@ -29,7 +28,7 @@ const elementsMax = 1024
 export function alternativesOf(
   compiler: Compiler,
   { body: e, scope, fresh }: Formula,
-  path: Pick<Alternative, 'name' | 'args'> & Partial<Pick<Alternative, 'parameters' | 'guards'>> & { readonly given?: string },
+  path: Pick<Alternative, 'name' | 'args'> & Partial<Pick<Alternative, 'parameters' | 'guards'>>,
 ): Alternative[] {
   const go = (body: Expression, at = scope, more: readonly number[] = [], further: Partial<typeof path> = {}): Alternative[] =>
     alternativesOf(compiler, { body, scope: at, fresh: [...fresh, ...more] }, { ...path, ...further })
@@ -38,15 +37,15 @@ export function alternativesOf(
   const quantified = e.kind === 'and' ? e.parts[at] : e
   if (quantified?.kind === 'exists') {
     // What stands beside a quantifier is said of each element, too.
+    const { parts: beside, scope: outer } = unaffectedBy(quantified, e.kind === 'and' ? e.parts.toSpliced(at, 1) : [], scope)
     const around = (...inner: readonly Expression[]): Expression => {
       if (e.kind !== 'and') return inner.at(-1) as Expression
-      const parts = inner.flatMap((part) => (part.kind === 'and' ? part.parts : [part]))
-      return { ...e, parts: [...e.parts.slice(0, at), ...parts, ...e.parts.slice(at + 1)] }
+      return { ...e, parts: beside.toSpliced(at, 0, ...inner.flatMap((part) => (part.kind === 'and' ? part.parts : [part]))) }
     }
-    const constant = constantBounds(compiler, quantified, scope)
+    const constant = early(() => constantBounds(compiler, quantified, outer))
     if (constant !== null)
       return constant.flatMap(({ inner, texts }) => go(around(quantified.body), inner, [], { args: [...path.args, ...texts] }))
-    const some = eachOf(compiler, quantified, quantified.body, scope)
+    const some = early(() => eachOf(compiler, quantified, quantified.body, outer))
     if (some !== null && some.each.length <= candidatesMax) {
       const { within, body } = some
       const found = some.each.flatMap(({ inner, text }) => {
@@ -73,10 +72,9 @@ export function alternativesOf(
       const inner = enter(compiler, binding, e.args, scope, e.place)
       return go(binding.body, inner.scope, inner.fresh, {
         name: binding.name,
-        given: givenTo(compiler, binding, e, scope),
         parameters: binding.parameters.flatMap(({ name, arity }, i) => {
-          const value = arity > 0 ? null : constantOf(compiler, e.args[i] as Expression, scope)
-          return value === null ? [] : [[name, listed(value)] as const]
+          const value = arity > 0 ? null : early(() => constantOf(compiler, e.args[i] as Expression, scope))
+          return value === null ? [] : [[name, value] as const]
         }),
       })
     }
@@ -85,18 +83,34 @@ export function alternativesOf(
   return [leaf({ body: e, scope, fresh }, path)]
 }
 
-function leaf(
-  formula: Formula,
-  { name, args, given = '', guards = [], parameters = [] }: Parameters<typeof alternativesOf>[2],
-): Alternative {
-  const { module, line, column } = formula.body.place
-  return {
-    name,
-    args,
-    guards,
-    parameters,
-    ...formula,
-    key: `${formula.scope.instances} ${module}:${line}:${column}(${args.join(', ')})(${given})`,
+function leaf(formula: Formula, { name, args, guards = [], parameters = [] }: Parameters<typeof alternativesOf>[2]): Alternative {
+  return { name, args, guards, parameters, ...formula }
+}
+
+/** Conjuncts that mean the same inside a quantifier as beside it, where a name that it binds may stand for something else. */
+function unaffectedBy(
+  { bounds }: Extract<Expression, { kind: 'exists' | 'forall' }>,
+  conjuncts: readonly Expression[],
+  scope: Scope,
+): { readonly parts: readonly Expression[]; readonly scope: Scope } {
+  const hidden = bounds.flatMap(({ names }) => names.flat()).filter((name) => scope.get(name) !== undefined)
+  const inner = scope.with([])
+  const parts = conjuncts.map((body) => {
+    if (!hidden.some((name) => mentions(body, name))) return body
+    const name = `(conjunct ${inner.names.length})`
+    inner.set(name, { kind: 'expression', body, scope })
+    return named(body.place, name)
+  })
+  return { parts, scope: inner }
+}
+
+/** Evaluates something before its guards are. Where that fails, it is left to the states in which they are true. */
+function early<T>(evaluate: () => T | null): T | null {
+  try {
+    return evaluate()
+  } catch (error) {
+    if (isUserError(error) || error instanceof TlaProblem) return null
+    throw error
   }
 }
 
@@ -161,18 +175,9 @@ const candidatesMax = 64
 /** No specification can have this name. */
 const othersName = '(others)'
 
-/** One operator with other arguments is another action; those that depend on the state are told apart by where they stand. */
-function givenTo(compiler: Compiler, { parameters }: Operator, { args }: Extract<Expression, { kind: 'name' }>, scope: Scope): string {
-  const texts = args.map((arg, i) => {
-    const value = parameters[i]?.arity !== 0 ? null : constantOf(compiler, arg, scope)
-    return value === null ? `${arg.place.module}:${arg.place.line}:${arg.place.column}` : textOf(value)
-  })
-  return texts.join(', ')
-}
-
-function constantOf(compiler: Compiler, e: Expression, scope: Scope): Operand | null {
+function constantOf(compiler: Compiler, e: Expression, scope: Scope): TlaValue | null {
   const code = compiler.code(e, scope, 'now')
-  return code.level === 0 && code.from === none ? code.run() : null
+  return code.level === 0 && code.from === none ? listed(code.run()) : null
 }
 
 /** The scopes inside a quantifier over constant sets, one for each choice; `null` where the sets depend on the state, or are too large. */

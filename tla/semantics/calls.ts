@@ -4,7 +4,7 @@ import { isTrue, listed } from '../values/operators.ts'
 import { keyOf, type Operand, type TlaValue } from '../values/value.ts'
 import { combined, constant, failure, located, none, oncePerState, placed } from './code.ts'
 import type { Compiler } from './expressions.ts'
-import { newLocals } from './locals.ts'
+import { localCode, newLocals } from './locals.ts'
 import { primesArguments, unrolled } from './recursion.ts'
 import {
   type Binding,
@@ -90,7 +90,7 @@ function callableFor(compiler: Compiler, expression: Expression, scope: Scope, m
   }
   if (binding.kind === 'callable') {
     const closed = (): Callable => locals[binding.slot] as Callable
-    return { code: { run: () => true, level: 0, from: binding.slot }, callable: (...args) => closed()(...args), closed }
+    return { code: localCode(compiler.machine, binding, mode), callable: (...args) => closed()(...args), closed }
   }
   if (binding.kind !== 'operator') throw failure(expression.place, 'an operator is needed here')
   const names: [string, Binding][] = []
@@ -135,11 +135,13 @@ export function callOperator(
   const from = compiler.machine.slots
   if (operator.parameters.length === 0 && e.args.length === 0) {
     const known = operator.known.get(mode)
-    if (known !== undefined && !compiler.isEnabling) return known
+    if (known !== undefined && compiler.enabling === null) return known
     const code = compiler.code(operator.body, operator.scope, mode)
     const isPrimedSearch = mode === 'next' && code.level === 2 && code.from === none && goesThroughSets(operator.body)
     const made = isPrimedSearch ? { ...code, run: compiler.machine.whileUnchanged(code.run) } : oncePerState(compiler.machine, code)
-    if (!compiler.isEnabling) operator.known.set(mode, made)
+    if (compiler.enabling !== null) return made
+    operator.known.set(mode, made)
+    compiler.keeps(made, none, () => operator.known.delete(mode))
     return made
   }
   const { scope: inner, fresh } = enter(compiler, operator, e.args, scope, e.place)
@@ -195,7 +197,8 @@ function needsExpressions(compiler: Compiler, operator: Operator, { args }: Extr
   return args.some((arg, i) => {
     if ((operator.parameters[i]?.arity ?? 0) === 0) return primesArguments(compiler, operator) && compiler.code(arg, scope, 'now').level > 0
     const given = operatorIn(compiler, arg, scope)
-    return given.kind === 'operator' && primesArguments(compiler, given) !== false
+    if (given.kind === 'operator' && primesArguments(compiler, given) !== false) return true
+    return primesArguments(compiler, operator) && callableFor(compiler, arg, scope, 'now').code.level > 0
   })
 }
 
@@ -216,8 +219,11 @@ function callLater(compiler: Compiler, operator: Operator, e: Extract<Expression
 
 function callUnrolled(compiler: Compiler, operator: Operator, e: Extract<Expression, { kind: 'name' }>, scope: Scope, mode: Mode): Code {
   // The body may be compiled later, and `primesArguments` has to learn now that what the caller passes on is primed.
-  for (const [i, arg] of e.args.entries())
-    if (operator.parameters[i]?.arity === 0 && compiler.code(arg, scope, 'now').level === 1) compiler.code(arg, scope, 'next')
+  for (const [i, arg] of e.args.entries()) {
+    const given = operator.parameters[i]?.arity ? operatorIn(compiler, arg, scope) : null
+    if (given === null && compiler.code(arg, scope, 'now').level === 1) compiler.code(arg, scope, 'next')
+    if (given?.kind === 'callable' && primesArguments(compiler, operator)) given.primed?.()
+  }
   const run = unrolled(compiler, operator, () => {
     const { scope: inner, fresh } = enter(compiler, operator, e.args, scope, e.place)
     return withOwnLocals(compiler, compiler.code(operator.body, inner, mode), fresh, 0).run
@@ -245,8 +251,9 @@ function callRecursive(compiler: Compiler, operator: Operator, e: Extract<Expres
     ])
     frame = { first, last: first, code: null }
     frames.set(operator, (frames.get(operator) ?? new Map<Mode, Frame>()).set(mode, frame))
-    frame.code = compiler.code(operator.body, operator.scope.with(bindings), mode)
+    frame.code = compiler.recursing(() => compiler.code(operator.body, operator.scope.with(bindings), mode))
     frame.last = compiler.machine.slots
+    compiler.keeps(frame.code, first, () => frames.get(operator)?.delete(mode))
   }
   const body = frame
   const run = (): Operand => {

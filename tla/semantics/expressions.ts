@@ -7,10 +7,21 @@ import { bindingCode, unlistedElements } from './binders.ts'
 import { callNative, callOperator, enter, standsForItself, withOwnLocals } from './calls.ts'
 import { combined, constant, failure, located, none, once, oncePerState, placed, TemporalUse } from './code.ts'
 import { applicationCode, definedFunction, updateOf } from './functions.ts'
+import { localCode } from './locals.ts'
 import type { TlaMachine } from './machine.ts'
 import { membershipCode, subsetCode } from './membership.ts'
 import { valuesIn } from './problems.ts'
-import type { Binding, Callable, Code, Formula, MappedVariable, Mode, Operator, Scope } from './scope.ts'
+import {
+  type Binding,
+  type Callable,
+  type Code,
+  type Formula,
+  lateLocals,
+  type MappedVariable,
+  type Mode,
+  type Operator,
+  type Scope,
+} from './scope.ts'
 import { composition, unionOf } from './standard.ts'
 
 export interface Hooks {
@@ -31,13 +42,45 @@ export interface Hooks {
 
 export class Compiler {
   readonly machine: TlaMachine
-  /** Whether what is read now is inside ENABLED. */
-  isEnabling = false
+  /** Where the ENABLED stands that is being read. */
+  enabling: Scope | null = null
+  /** Of each recursive definition that is being read, how to forget what was compiled meanwhile. */
+  readonly #unfinished: (() => void)[][] = []
   readonly #hooks: Hooks
 
   constructor(machine: TlaMachine, hooks: Hooks) {
     this.machine = machine
     this.#hooks = hooks
+  }
+
+  withEnabling<T>(enabling: Scope | null, compile: () => T): T {
+    const outer = this.enabling
+    this.enabling = enabling
+    try {
+      return compile()
+    } finally {
+      this.enabling = outer
+    }
+  }
+
+  /** Whether ENABLED may give a variable of an instance any next value, whatever it stands for. */
+  isFree({ instance }: MappedVariable): boolean {
+    return this.enabling?.isWithin(instance) === true
+  }
+
+  /** Compiles the body of a recursive definition. What uses it meanwhile cannot know yet whether it depends on the state, so that is not kept. */
+  recursing(compile: () => Code): Code {
+    this.#unfinished.push([])
+    try {
+      return compile()
+    } finally {
+      for (const forget of this.#unfinished.pop() ?? []) forget()
+    }
+  }
+
+  /** Tells of code that is kept, and that may use such a definition if it reads locals before its own first. */
+  keeps({ from }: Code, first: number, forget: () => void): void {
+    if (from < first) this.#unfinished.at(-1)?.push(forget)
   }
 
   /** The number of a variable that stands for an expression. */
@@ -245,8 +288,12 @@ export class Compiler {
         const run = e.kind === 'box' ? () => unchanged.run() === true || action.run() : () => unchanged.run() === false && action.run()
         return { run, ...combined([action.code, unchanged]) }
       }
-      case 'enabled':
-        return this.#hooks.enabled(e.body, scope)
+      case 'enabled': {
+        const code = this.#hooks.enabled(e.body, scope)
+        if (mode === 'now') return code
+        const ofState = lateLocals(scope)
+        return { ...code, run: placed(place, () => this.machine.inNext(() => code.run() === true, ofState)), level: 2 }
+      }
       case 'part': {
         const operator = e.of.kind === 'name' ? this.resolve(e.of, scope).binding : null
         const whole = operator?.kind === 'operator' ? operator.body : null
@@ -302,13 +349,11 @@ export class Compiler {
         const run = mode === 'now' ? () => machine.now(index) : () => machine.nextOf(index)
         return { run: placed(place, run), level: mode === 'now' ? 1 : 2, from: none }
       }
-      case 'local': {
-        const { slot, primed } = binding
-        if (mode === 'next') primed?.()
-        return { run: () => locals[slot] as Operand, level: primed === undefined ? 0 : 1, from: slot }
-      }
+      case 'local':
+        return localCode(machine, binding, mode)
       case 'expression': {
-        if (binding.mapped === undefined || mode === 'now' || !this.isEnabling) return this.code(binding.body, binding.scope, mode)
+        if (binding.mapped === undefined || mode === 'now' || !this.isFree(binding.mapped))
+          return this.code(binding.body, binding.scope, mode)
         const index = this.mappedVariable(binding, binding.mapped)
         return { run: placed(place, () => machine.nextOf(index)), level: 2, from: none }
       }
@@ -326,11 +371,9 @@ export class Compiler {
       }
       case 'callable': {
         const given = args.map((arg) => this.code(arg, scope, mode))
-        const all = combined(given)
         return {
           run: () => (locals[binding.slot] as Callable)(...given.map(({ run }) => run())),
-          level: all.level,
-          from: Math.min(all.from, binding.slot),
+          ...combined([...given, localCode(machine, binding, mode)]),
         }
       }
       case 'native': {

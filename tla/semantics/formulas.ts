@@ -19,52 +19,47 @@ export type TemporalClaim =
   | { readonly kind: 'leadsTo'; readonly from: Formula; readonly to: Formula }
   /** `[]<><<A>>_v`: such steps are taken again and again. */
   | ({ readonly kind: 'takes' } & Formula)
-  /** `args`: the elements that it is promised for; `steps`: `<<A>>_v`. */
+  /** `steps`: `<<A>>_v`. */
   | ({
       readonly kind: 'fair'
       readonly strength: 'weak' | 'strong'
-      readonly args: readonly string[]
       readonly steps: Expression
     } & Formula)
 
 /** @throws UserError for a formula that is none of these, or a conjunction of them */
-export function claimsOf(compiler: Compiler, formula: Formula, args: readonly string[] = []): TemporalClaim[] {
+export function claimsOf(compiler: Compiler, formula: Formula): TemporalClaim[] {
   const { body: e, scope, fresh } = formula
   const at = (body: Expression): Formula => ({ body, scope, fresh })
   if (!isTemporal(compiler, e, scope)) return [{ kind: 'begins', ...formula }]
   switch (e.kind) {
     case 'and':
-      return e.parts.flatMap((part) => claimsOf(compiler, at(part), args))
+      return e.parts.flatMap((part) => claimsOf(compiler, at(part)))
     case 'or': {
-      const [states, steps, ...others] = e.parts
-        .flatMap((part) => claimsOf(compiler, at(part), args))
-        .sort((a, b) => (a.kind < b.kind ? -1 : 1))
+      const [states, steps, ...others] = e.parts.flatMap((part) => claimsOf(compiler, at(part))).sort((a, b) => (a.kind < b.kind ? -1 : 1))
       if (states?.kind === 'alwaysEventually' && states.steps === null && steps?.kind === 'takes' && others.length === 0)
         return [{ ...states, steps }]
       break
     }
     case 'forall': {
       const bound = constantBounds(compiler, e, scope)
-      if (bound !== null)
-        return bound.flatMap(({ inner, texts }) => claimsOf(compiler, { body: e.body, scope: inner, fresh }, [...args, ...texts]))
+      if (bound !== null) return bound.flatMap(({ inner }) => claimsOf(compiler, { body: e.body, scope: inner, fresh }))
       break
     }
     case 'let': {
       const inner = compiler.define(e.definitions, scope)
-      return claimsOf(compiler, { body: e.body, scope: inner.scope, fresh: [...fresh, ...inner.fresh] }, args)
+      return claimsOf(compiler, { body: e.body, scope: inner.scope, fresh: [...fresh, ...inner.fresh] })
     }
     case 'fair':
       return [
         {
           kind: 'fair',
           strength: e.strength,
-          args,
           steps: { place: e.place, kind: 'angle', action: e.action, variables: e.variables },
           ...at(e.action),
         },
       ]
     case 'always':
-      return alwaysClaims(compiler, at(e.body), args)
+      return alwaysClaims(compiler, at(e.body))
     case 'eventually': {
       const inner = opened(compiler, at(e.body))
       if (inner.body.kind !== 'always') return [{ kind: 'eventually', ...plain(compiler, at(e.body)) }]
@@ -73,19 +68,16 @@ export function claimsOf(compiler: Compiler, formula: Formula, args: readonly st
     }
     case 'if': {
       const otherwise: Expression = { place: e.place, kind: 'name', name: '~', args: [e.test], path: [] }
-      return [
-        ...beginning(at(e.test), claimsOf(compiler, at(e.then), args)),
-        ...beginning(at(otherwise), claimsOf(compiler, at(e.else), args)),
-      ]
+      return [...beginning(at(e.test), claimsOf(compiler, at(e.then))), ...beginning(at(otherwise), claimsOf(compiler, at(e.else)))]
     }
     case 'name': {
       const [from, to] = e.args
       if (e.name === '~' && from !== undefined) {
         const { body, ...inside } = opened(compiler, at(from))
-        if (body.kind === 'always' || body.kind === 'eventually') return claimsOf(compiler, { ...inside, body: negated(body) }, args)
+        if (body.kind === 'always' || body.kind === 'eventually') return claimsOf(compiler, { ...inside, body: negated(body) })
       }
       if (e.name === '=>' && from !== undefined && to !== undefined && !isTemporal(compiler, from, scope))
-        return beginning(at(from), claimsOf(compiler, at(to), args))
+        return beginning(at(from), claimsOf(compiler, at(to)))
       if (e.name === '=>' && from !== undefined && to !== undefined) {
         const escape = escaping(compiler, at(from), at(to))
         if (escape !== null) return [{ kind: 'eventually', ...escape }]
@@ -93,7 +85,7 @@ export function claimsOf(compiler: Compiler, formula: Formula, args: readonly st
       if (e.name === '~>' && from !== undefined && to !== undefined)
         return [{ kind: 'leadsTo', from: plain(compiler, at(from)), to: plain(compiler, at(to)) }]
       const inner = opened(compiler, formula)
-      if (inner.body !== e) return claimsOf(compiler, inner, args)
+      if (inner.body !== e) return claimsOf(compiler, inner)
       break
     }
     default:
@@ -124,7 +116,7 @@ function beginning(condition: Formula, claims: readonly TemporalClaim[]): Tempor
   return claims.map((then) => ({ kind: 'from', condition, then }))
 }
 
-function alwaysClaims(compiler: Compiler, formula: Formula, args: readonly string[]): TemporalClaim[] {
+function alwaysClaims(compiler: Compiler, formula: Formula): TemporalClaim[] {
   const open = opened(compiler, formula)
   const { body, scope, fresh } = open
   const at = (inner: Expression): Formula => ({ body: inner, scope, fresh })
@@ -136,10 +128,10 @@ function alwaysClaims(compiler: Compiler, formula: Formula, args: readonly strin
       : [{ kind: 'alwaysEventually', steps: null, ...plain(compiler, at(body.body)) }]
   }
   if (!isTemporal(compiler, body, scope)) return [{ kind: 'always', ...open }]
-  if (body.kind === 'and') return body.parts.flatMap((part) => alwaysClaims(compiler, at(part), args))
+  if (body.kind === 'and') return body.parts.flatMap((part) => alwaysClaims(compiler, at(part)))
   if (body.kind === 'forall') {
     const bound = constantBounds(compiler, body, scope)
-    if (bound !== null) return bound.flatMap(({ inner }) => alwaysClaims(compiler, { body: body.body, scope: inner, fresh }, args))
+    if (bound !== null) return bound.flatMap(({ inner }) => alwaysClaims(compiler, { body: body.body, scope: inner, fresh }))
   }
   const [from, to] = body.kind === 'name' ? body.args : []
   if (body.kind === 'name' && body.name === '=>' && from !== undefined && to !== undefined) {
@@ -151,7 +143,7 @@ function alwaysClaims(compiler: Compiler, formula: Formula, args: readonly strin
       return [{ kind: 'leadsTo', from: plain(compiler, at(from)), to: plain(compiler, { ...then, body: then.body.body }) }]
   }
   // [](P ~> Q) and [][]P say no more than what is inside.
-  if (body.kind === 'always' || (body.kind === 'name' && body.name === '~>')) return claimsOf(compiler, open, args)
+  if (body.kind === 'always' || (body.kind === 'name' && body.name === '~>')) return claimsOf(compiler, open)
   throw failure(body.place, 'this formula behind [] is not supported; write []P, [][A]_v, []<>P or [](P => <>Q)')
 }
 

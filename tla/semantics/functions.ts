@@ -108,10 +108,11 @@ export function definedFunction(compiler: Compiler, binding: DefinedFunction, mo
     },
   }
   binding.known.set(mode, made)
-  const code = compiler.code(body, binding.scope.with(names), mode)
+  const code = compiler.recursing(() => compiler.code(body, binding.scope.with(names), mode))
   const all = combined([code, ...sets])
   last = compiler.machine.slots
   made.code = { ...code, level: all.level, from: all.from >= first ? none : all.from }
+  compiler.keeps(made.code, first, () => binding.known.delete(mode))
   return made
 }
 

@@ -1,7 +1,8 @@
 /** Locals that names stand for while code runs. */
-import { FunctionValue, TlaProblem, type TlaValue, textOf } from '../values/value.ts'
+import { FunctionValue, type Operand, TlaProblem, type TlaValue, textOf } from '../values/value.ts'
 import type { Compiler } from './expressions.ts'
-import type { Binding } from './scope.ts'
+import type { TlaMachine } from './machine.ts'
+import type { Binding, Code, Mode } from './scope.ts'
 
 /** New locals for a name or a tuple of them. */
 export function newLocals(compiler: Compiler, name: string | readonly string[], names: [string, Binding][]): (value: TlaValue) => void {
@@ -23,4 +24,10 @@ export function newLocals(compiler: Compiler, name: string | readonly string[], 
       throw new TlaProblem(`${textOf(value)} is no tuple of ${slots.length}`)
     for (const [i, slot] of slots.entries()) locals[slot] = value.values[i]
   }
+}
+
+/** Reads a local. One that stands for any argument may depend on the state, and tells where it is primed. */
+export function localCode({ locals }: TlaMachine, { slot, primed }: Extract<Binding, { kind: 'local' | 'callable' }>, mode: Mode): Code {
+  if (mode === 'next') primed?.()
+  return { run: () => locals[slot] as Operand, level: primed === undefined ? 0 : 1, from: slot }
 }

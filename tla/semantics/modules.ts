@@ -124,7 +124,7 @@ export class Modules {
         name,
         binding.kind === 'variable' || binding.kind === 'missing'
           ? binding
-          : { ...this.#named(name), scope: outside, mapped: { index: null } },
+          : { ...this.#named(name), scope: outside, mapped: { instance: scope, index: null } },
       )
       return
     }
@@ -219,9 +219,8 @@ export class Modules {
       ]),
     )
     const module = this.#module(definition.module, definition.place)
-    const { module: within, line, column } = definition.place
     const around = module !== null && this.#nested.has(module) ? scope : this.#base
-    const inner = new Scope(around, [], `${scope.instances} ${within}:${line}:${column}`)
+    const inner = new Scope(around)
     if (module === null) addLibrary(definition.module, inner)
     else this.#extend(module, inner, outside, new Set())
     for (const [name] of definition.substitutions)

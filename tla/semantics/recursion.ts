@@ -29,7 +29,7 @@ export function primesArguments(compiler: Compiler, operator: Operator): boolean
   }
   const parameters = operator.parameters.map(({ name, arity }): [string, Binding] => {
     const slot = compiler.machine.newSlot()
-    return [name, arity === 0 ? { kind: 'local', slot, primed } : { kind: 'callable', slot, arity }]
+    return [name, arity === 0 ? { kind: 'local', slot, primed } : { kind: 'callable', slot, arity, primed }]
   })
   const [place, before] = [asked.push(operator) - 1, waitedFor]
   waitedFor = Number.POSITIVE_INFINITY
@@ -50,16 +50,13 @@ export function isUnrolling(): boolean {
 
 /** What runs a call. One within a call of the same operator is compiled when it first runs, since there may be no end of them. */
 export function unrolled<T>(compiler: Compiler, operator: Operator, compile: () => () => T): () => T {
-  const { isEnabling } = compiler
+  const { enabling } = compiler
   const made = (): (() => T) => {
-    const wasEnabling = compiler.isEnabling
-    compiler.isEnabling = isEnabling
     entered.add(operator)
     try {
-      return compile()
+      return compiler.withEnabling(enabling, compile)
     } finally {
       entered.delete(operator)
-      compiler.isEnabling = wasEnabling
     }
   }
   // Where it is reached again while it runs, that needs other locals.

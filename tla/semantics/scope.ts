@@ -73,8 +73,9 @@ export interface AppliedFunction {
   code: Code | null
 }
 
-/** A variable of an instance that stands for an expression. To ENABLED, which asks for any next value of it, it is a variable all the same. */
+/** A variable of an instance that stands for an expression. To an ENABLED inside of the instance, it is a variable all the same. */
 export interface MappedVariable {
+  readonly instance: Scope
   /** Its number; `null` before it is needed. */
   index: number | null
 }
@@ -84,7 +85,7 @@ export type Binding =
   | { readonly kind: 'value'; readonly value: Operand }
   /** `primed`: it stands for any argument, and tells where it is primed. */
   | { readonly kind: 'local'; readonly slot: number; readonly primed?: () => void }
-  | { readonly kind: 'callable'; readonly slot: number; readonly arity: number }
+  | { readonly kind: 'callable'; readonly slot: number; readonly arity: number; readonly primed?: () => void }
   /** Evaluated in its own scope wherever it is used. */
   | { readonly kind: 'expression'; readonly body: Expression; readonly scope: Scope; readonly mapped?: MappedVariable }
   /** The same, but evaluated once, when it is first used. */
@@ -101,15 +102,12 @@ export function unnamed({ parameters, body }: Extract<Expression, { kind: 'lambd
 }
 
 export class Scope {
-  /** The instances of modules that this is in, by where they are defined. */
-  readonly instances: string
   readonly #outer: Scope | null
   readonly #bindings: Map<string, Binding>
 
-  constructor(outer: Scope | null, bindings: Iterable<readonly [string, Binding]> = [], instances: string = outer?.instances ?? '') {
+  constructor(outer: Scope | null, bindings: Iterable<readonly [string, Binding]> = []) {
     this.#outer = outer
     this.#bindings = new Map(bindings)
-    this.instances = instances
   }
 
   get(name: string): Binding | undefined {
@@ -119,6 +117,10 @@ export class Scope {
   /** Whether the name is bound here, whatever is outside. */
   has(name: string): boolean {
     return this.#bindings.has(name)
+  }
+
+  isWithin(other: Scope): boolean {
+    return this === other || this.#outer?.isWithin(other) === true
   }
 
   set(name: string, binding: Binding): void {
