@@ -253,7 +253,7 @@ function beginningWith(
   const from = specification.holds(condition)
   if (then.kind === 'begins') {
     const isSo = specification.holds(then)
-    return on.always(name, (s) => !specification.isInitial(s as Cells) || !from(s as Cells) || isSo(s as Cells))
+    return judgedBeyond(on.always(name, (s) => !specification.isInitial(s as Cells) || !from(s as Cells) || isSo(s as Cells)))
   }
   if (then.kind === 'always') return on.remains(specification.sentence(name), from, specification.holds(then))
   if (then.kind === 'eventually')
@@ -268,7 +268,7 @@ function propertyOf(on: PropertyBuilder<Layout>, specification: Specification, n
   const sentence = specification.sentence(name)
   switch (claim.kind) {
     case 'begins':
-      return on.always(sentence, specification.holdsAtFirst(claim))
+      return judgedBeyond(on.always(sentence, specification.holdsAtFirst(claim)))
     case 'always':
       return judgedBeyond(on.always(sentence, specification.holds(claim)))
     case 'steps':

@@ -4,10 +4,25 @@ import { check } from '../checker/index.ts'
 import { specification } from './testing/specification.ts'
 
 const tla = String.raw
-const modules = { Stays: "VARIABLE v\nA == v' = v", Goes: tla`CONSTANT k VARIABLE x Go == x = 0 /\ k = 1 /\ x' = 1` }
+const modules = {
+  Counts: tla`VARIABLE x Limit == 1 Next == x < Limit /\ x' = x + 1`,
+  Doubles: 'CONSTANT N Twice == 2 * N',
+  Bounded: tla`CONSTANT N LOCAL INSTANCE Doubles WITH N <- 1 Below(n) == n < N`,
+  Tops: 'LOCAL INSTANCE FiniteSetsExt Top(S) == Max(S)',
+  Threes: 'LOCAL K == 3 Three == K',
+  Asks: 'Can(A) == ENABLED A',
+  Grows: tla`VARIABLE v
+LOCAL INSTANCE Asks
+f[i \in {1}] == v + i
+Step == v' = v + 1 /\ f[1]' > 0
+Spec == v = 1 /\ [][Step]_v
+May == ENABLED Step /\ Can(v' = v + 1)`,
+  Stays: "VARIABLE v\nA == v' = v",
+  Goes: tla`CONSTANT k VARIABLE x Go == x = 0 /\ k = 1 /\ x' = 1`,
+}
 
-function found(body: string, configuration: string) {
-  const { verdict, levels } = check(specification(body, `${configuration} CHECK_DEADLOCK FALSE`, modules))
+function found(body: string, configuration: string, extended: readonly string[] = []) {
+  const { verdict, levels } = check(specification(body, `${configuration} CHECK_DEADLOCK FALSE`, modules, extended))
   return { verdict, levels }
 }
 
@@ -96,6 +111,68 @@ Comes == <>(x = 1)`
     })
     expect(verdicts).toEqual(['violated', 'holds'])
   })
+})
+
+describe('x counts up to 3', () => {
+  const counting = (test: string): string => tla`Next == ${test} /\ x' = x + 1`
+  it.each([
+    [
+      'where the configuration replaces an action of an instance without a name',
+      `INSTANCE Counts ${counting('x < 3').replace('Next', 'Far')}`,
+      'Next <- Far',
+      [],
+    ],
+    ['or a definition that this uses', 'INSTANCE Counts Far == 3', 'Limit <- Far', []],
+    ['or an operator of a library', `INSTANCE Graphs Far(g) == x < 3 ${counting('IsDirectedGraph(0)')}`, 'IsDirectedGraph <- Far', []],
+    ['where an instance has a constant of the same name', counting('Below(x)'), 'N = 3', ['Bounded']],
+    ['where it defines what another module has from a LOCAL INSTANCE', `Max(S) == 0 ${counting('x < Top({3})')}`, '', ['Tops']],
+    ['where the configuration replaces what is LOCAL to another module, too', `K == 9 ${counting('x < Three')}`, 'K = 1', ['Threes']],
+  ])('%s', (_, definitions, constants, extended) => {
+    const body = `VARIABLE x Init == x = 0 ${definitions}`
+    expect(found(body, `CONSTANTS ${constants} INIT Init NEXT Next`, extended).levels).toEqual([1, 1, 1, 1])
+  })
+
+  it('as does an instance, whose definitions are read inside and outside of ENABLED', () => {
+    const body = `VARIABLE x Init == x = 0 ${counting('x < 3')} I == INSTANCE Grows WITH v <- x + 1 May == I!May Refines == I!Spec`
+    expect(found(body, 'INIT Init NEXT Next INVARIANT May PROPERTY Refines')).toEqual({ verdict: 'holds', levels: [1, 1, 1, 1] })
+  })
+})
+
+it.each([
+  ['of initial states that a constraint cuts off', 'x < 1', 'CONSTRAINT Low'],
+  ['with a condition, on a step that is cut off', 'TRUE => [](x < 2)', 'ACTION_CONSTRAINT Slow'],
+  ['whose one disjunct is a conjunction', '\\/ []<>(x = 7) /\\ []<><<Next>>_x', ''],
+  ['with a set that its first conjunct rules out', '[]Guarded', 'INVARIANT Guarded'],
+])('violated is a property %s', (_, property, configuration) => {
+  const body = tla`VARIABLE x
+Next == x' = (x + 1) % 3
+Spec == x \in 0..1 /\ [][Next]_x /\ WF_x(Next)
+Low == x < 1
+Slow == x' < 2
+Guarded == 0 > 0 /\ \A j \in 1..(2 \div 0) : x < j
+Property == ${property}`
+  expect(found(body, `SPECIFICATION Spec PROPERTY Property ${configuration}`).verdict).toBe('violated')
+})
+
+it('one part of a symmetric property is checked without symmetry', () => {
+  const body = tla`CONSTANT S VARIABLE x
+All == Permutations(S)
+Spec == x = [p \in S |-> 0] /\ [][\E p \in S : (\A q \in S : x[q] = 0) /\ x' = [x EXCEPT ![p] = 1]]_x
+Zero == \A p \in S : [](x[p] = 0)`
+  const model = specification(body, 'CONSTANT S = {a, b} SPECIFICATION Spec SYMMETRY All PROPERTY Zero')
+  expect(check(model, { properties: ['Zero.2'] })).toMatchObject({ verdict: 'violated', symmetry: null })
+})
+
+it.each([
+  ['Graphs', tla`~AreConnectedIn(1, 3, [node |-> {1, 2}, edge |-> {<<1, 3>>}]) /\ ~AreConnectedIn(3, 3, [node |-> {1}, edge |-> {}])`],
+  ['Graphs', '~IsStronglyConnected([node |-> {1, 2}, edge |-> {<<1, 3>>, <<2, 3>>}])'],
+  ['UndirectedGraphs', 'ConnectedComponents([node |-> {1, 2}, edge |-> {{1, 3}}]) = {{1}, {2}}'],
+  [
+    'FiniteSetsExt',
+    tla`Cardinality(kSubset(2, 1..30)) = 435 /\ \A k \in -1..5 : kSubset(k, 1..4) = {s \in SUBSET (1..4) : Cardinality(s) = k}`,
+  ],
+])('%s says that %s', (library, formula) => {
+  expect(found(`ASSUME ${formula}`, '', [library]).verdict).toBe('holds')
 })
 
 it('a choice that would be lost is refused', () => {

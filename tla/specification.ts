@@ -31,6 +31,8 @@ export class Specification {
   readonly #modules: Modules
   readonly #configuration: TlcConfiguration
   readonly #actionConstraints: readonly (() => boolean)[]
+  /** What is judged on the steps that these leave out. */
+  readonly #claims: readonly TemporalClaim[]
   /** What executions promise besides Init and Next. */
   readonly promises: readonly Promised[]
 
@@ -59,6 +61,8 @@ export class Specification {
     this.#findRanges()
     this.storage = new Storage(this.#machine.names, initial, this.#machine.ranges)
     this.#actionConstraints = configuration.actionConstraints.map((name) => this.#compiler.formula(this.#named(name)))
+    const judged = this.leavesOutSteps ? configuration.properties : []
+    this.#claims = judged.flatMap((name) => this.claims(name).map((claim) => this.#unconditional(claim)))
     this.actions = waysOf(next, {
       compiler: this.#compiler,
       search: this.#search,
@@ -192,7 +196,7 @@ export class Specification {
     const machine = this.#machine
     const { choices } = this.#search
     const before = choices.count
-    const go = this.#compiler.withEnabling(isAny ? scope : this.#compiler.enabling, () =>
+    const go = this.#compiler.withEnabling(isAny ? scope.instances : this.#compiler.enabling, () =>
       this.#search.search(action, scope, 'now', () => true),
     )
     choices.count = before
@@ -274,7 +278,12 @@ export class Specification {
   #steps: readonly (() => boolean)[] | null = null
 
   #claimed(kind: 'always' | 'steps'): Formula[] {
-    return this.#configuration.properties.flatMap((name) => this.claims(name).flatMap((claim) => (claim.kind === kind ? [claim] : [])))
+    return this.#claims.flatMap((claim) => (claim.kind === kind ? [claim] : []))
+  }
+
+  /** A claim for the executions that begin in some way, as a claim for all where they all do. */
+  #unconditional(claim: TemporalClaim): TemporalClaim {
+    return claim.kind === 'from' && this.holdsInitially(claim.condition) === 'all' ? this.#unconditional(claim.then) : claim
   }
 
   /** By the names of the alternatives of Next, whether each `Assert` in them is true; `null` where there is none. */

@@ -1,11 +1,10 @@
 /** Next, taken apart: each alternative is an action of its own, for each element of constant sets that it exists for. */
-import { isUserError } from '../../core/errors.ts'
 import type { Bound, Expression, SourcePlace } from '../syntax/tree.ts'
 import { combinations, elementsOf, listed } from '../values/operators.ts'
-import { type FunctionValue, TlaProblem, type TlaValue, textOf } from '../values/value.ts'
+import { type FunctionValue, type TlaValue, textOf } from '../values/value.ts'
 import { enter } from './calls.ts'
 import { candidatesOf, mentions, remainderOf, singles } from './candidates.ts'
-import { failure, none } from './code.ts'
+import { early, failure, none } from './code.ts'
 import type { Compiler } from './expressions.ts'
 import type { Candidates } from './machine.ts'
 import type { Binding, Code, Formula, Scope } from './scope.ts'
@@ -102,16 +101,6 @@ function unaffectedBy(
     return named(body.place, name)
   })
   return { parts, scope: inner }
-}
-
-/** Evaluates something before its guards are. Where that fails, it is left to the states in which they are true. */
-function early<T>(evaluate: () => T | null): T | null {
-  try {
-    return evaluate()
-  } catch (error) {
-    if (isUserError(error) || error instanceof TlaProblem) return null
-    throw error
-  }
 }
 
 /** A quantifier over a set in the state that is expected to have few elements which matter, for each of them by itself. */

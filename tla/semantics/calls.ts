@@ -10,6 +10,7 @@ import {
   type Binding,
   type Callable,
   type Code,
+  type CodeVariant,
   type Formula,
   type Mode,
   type Native,
@@ -134,14 +135,14 @@ export function callOperator(
   }
   const from = compiler.machine.slots
   if (operator.parameters.length === 0 && e.args.length === 0) {
-    const known = operator.known.get(mode)
-    if (known !== undefined && compiler.enabling === null) return known
+    const variant = compiler.variantOf(mode)
+    const known = operator.known.get(variant)
+    if (known !== undefined) return known
     const code = compiler.code(operator.body, operator.scope, mode)
     const isPrimedSearch = mode === 'next' && code.level === 2 && code.from === none && goesThroughSets(operator.body)
     const made = isPrimedSearch ? { ...code, run: compiler.machine.whileUnchanged(code.run) } : oncePerState(compiler.machine, code)
-    if (compiler.enabling !== null) return made
-    operator.known.set(mode, made)
-    compiler.keeps(made, none, () => operator.known.delete(mode))
+    operator.known.set(variant, made)
+    compiler.keeps(made, none, () => operator.known.delete(variant))
     return made
   }
   const { scope: inner, fresh } = enter(compiler, operator, e.args, scope, e.place)
@@ -209,9 +210,10 @@ function callLater(compiler: Compiler, operator: Operator, e: Extract<Expression
       operator.parameters[i]?.arity ? callableFor(compiler, arg, scope, mode).code : compiler.code(arg, scope, mode),
     ),
   )
+  const { enabling } = compiler
   let code: Code | undefined
   const run = (): Operand => {
-    code ??= callOperator(compiler, operator, e, scope, mode)
+    code ??= compiler.withEnabling(enabling, () => callOperator(compiler, operator, e, scope, mode))
     return code.run()
   }
   return { run, level: level === 2 ? 2 : 1, from: 0 }
@@ -242,7 +244,8 @@ function callRecursive(compiler: Compiler, operator: Operator, e: Extract<Expres
   if (e.args.length !== operator.parameters.length)
     throw failure(e.place, `${operator.name} takes ${operator.parameters.length} arguments, not ${e.args.length}`)
   const all = combined(given.map(({ code }) => code))
-  let frame = frames.get(operator)?.get(mode)
+  const variant = compiler.variantOf(mode)
+  let frame = frames.get(operator)?.get(variant)
   if (frame === undefined) {
     const first = compiler.machine.slots
     const bindings = operator.parameters.map(({ name, arity }): [string, Binding] => [
@@ -250,10 +253,10 @@ function callRecursive(compiler: Compiler, operator: Operator, e: Extract<Expres
       arity === 0 ? { kind: 'local', slot: compiler.machine.newSlot() } : { kind: 'callable', slot: compiler.machine.newSlot(), arity },
     ])
     frame = { first, last: first, code: null }
-    frames.set(operator, (frames.get(operator) ?? new Map<Mode, Frame>()).set(mode, frame))
+    frames.set(operator, (frames.get(operator) ?? new Map<CodeVariant, Frame>()).set(variant, frame))
     frame.code = compiler.recursing(() => compiler.code(operator.body, operator.scope.with(bindings), mode))
     frame.last = compiler.machine.slots
-    compiler.keeps(frame.code, first, () => frames.get(operator)?.delete(mode))
+    compiler.keeps(frame.code, first, () => frames.get(operator)?.delete(variant))
   }
   const body = frame
   const run = (): Operand => {
@@ -336,7 +339,7 @@ interface Frame {
   last: number
   code: Code | null
 }
-const frames = new WeakMap<Operator, Map<Mode, Frame>>()
+const frames = new WeakMap<Operator, Map<CodeVariant, Frame>>()
 
 const lookups = new WeakMap<Operator, ((values: readonly TlaValue[]) => Operand) | null>()
 const answersMax = 100_000

@@ -1,5 +1,5 @@
 /** Code made of expressions: how parts become a whole, and what is said where something goes wrong. */
-import { UserError } from '../../core/errors.ts'
+import { isUserError, UserError } from '../../core/errors.ts'
 import { placeText } from '../syntax/tokens.ts'
 import type { SourcePlace } from '../syntax/tree.ts'
 import { AssertProblem, NoValueYet, type Operand, TlaProblem } from '../values/value.ts'
@@ -50,6 +50,16 @@ export function oncePerState(machine: { readonly turn: number }, code: Code): Co
 
 export function failure(place: SourcePlace | undefined, message: string): UserError {
   return new UserError('bad-model', place === undefined ? message : `${placeText(place)}: ${message}`)
+}
+
+/** Evaluates something before its guards are. Where that fails, it is left to the states in which they are true. */
+export function early<T>(evaluate: () => T | null): T | null {
+  try {
+    return evaluate()
+  } catch (error) {
+    if (isUserError(error) || error instanceof TlaProblem) return null
+    throw error
+  }
 }
 
 /** A temporal formula where a value is needed. */

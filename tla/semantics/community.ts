@@ -16,7 +16,6 @@ import {
   permutations,
   sequenceIn,
   shortSequencesOver,
-  sizeOf,
   subSequence,
   subsets,
   sumOf,
@@ -114,7 +113,7 @@ const operators: Readonly<Record<string, (...args: never[]) => Operand>> = {
   Product: product,
   ProductSet: product,
   FlattenSet: (sets: Operand) => setOf(elementsOf(sets).flatMap(elementsOf)),
-  kSubset: (k: Operand, set: Operand) => setInOrder(elementsOf(subsets(set)).filter((one) => sizeOf(one) === k)),
+  kSubset: (k: Operand, set: Operand) => setOf(selections(integer(k), elementsOf(set)).map(setInOrder)),
   SymDiff: (a: Operand, b: Operand) => setOf([...elementsOf(without(a, b)), ...elementsOf(without(b, a))]),
   Choices: (sets: Operand) => setOf(combinations(elementsOf(sets).map(elementsOf)).map(setOf)),
   // SequencesExt
@@ -241,4 +240,11 @@ const withOperators: Readonly<Record<string, Native>> = {
 export const community: Readonly<Record<string, Native>> = {
   ...Object.fromEntries(Object.entries(operators).map(([name, run]) => [name, plain(run)])),
   ...withOperators,
+}
+
+/** All ways to take so many of some elements, in their order. */
+function selections(count: number, elements: readonly TlaValue[]): (readonly TlaValue[])[] {
+  if (count <= 0) return count === 0 ? [[]] : []
+  const firsts = elements.slice(0, Math.max(0, elements.length - count + 1))
+  return firsts.flatMap((first, i) => selections(count - 1, elements.slice(i + 1)).map((rest) => [first, ...rest]))
 }

@@ -1,4 +1,5 @@
 /** Expressions as functions. Constant parts run once, and arguments of operators when they are first used. */
+import { getOrMake } from '../../core/get-or-make.ts'
 import { nearest } from '../../core/names.ts'
 import type { Definition, Expression, SourcePlace } from '../syntax/tree.ts'
 import { elementsOf, equal, functionsFrom, isTrue, listed, productOf, recordsOf } from '../values/operators.ts'
@@ -15,10 +16,13 @@ import {
   type Binding,
   type Callable,
   type Code,
+  type CodeVariant,
   type Formula,
+  type Instances,
   lateLocals,
   type MappedVariable,
   type Mode,
+  noInstances,
   type Operator,
   type Scope,
 } from './scope.ts'
@@ -43,7 +47,8 @@ export interface Hooks {
 export class Compiler {
   readonly machine: TlaMachine
   /** Where the ENABLED stands that is being read. */
-  enabling: Scope | null = null
+  enabling: Instances = noInstances
+  readonly #variants: Map<Instances, Record<Mode, CodeVariant>> = new Map()
   /** Of each recursive definition that is being read, how to forget what was compiled meanwhile. */
   readonly #unfinished: (() => void)[][] = []
   readonly #hooks: Hooks
@@ -53,7 +58,7 @@ export class Compiler {
     this.#hooks = hooks
   }
 
-  withEnabling<T>(enabling: Scope | null, compile: () => T): T {
+  withEnabling<T>(enabling: Instances, compile: () => T): T {
     const outer = this.enabling
     this.enabling = enabling
     try {
@@ -65,7 +70,12 @@ export class Compiler {
 
   /** Whether ENABLED may give a variable of an instance any next value, whatever it stands for. */
   isFree({ instance }: MappedVariable): boolean {
-    return this.enabling?.isWithin(instance) === true
+    return this.enabling.includes(instance)
+  }
+
+  /** The same wherever a definition is compiled in the same way as now. */
+  variantOf(mode: Mode): CodeVariant {
+    return getOrMake(this.#variants, this.enabling, () => ({ now: Symbol(), next: Symbol() }))[mode]
   }
 
   /** Compiles the body of a recursive definition. What uses it meanwhile cannot know yet whether it depends on the state, so that is not kept. */

@@ -2,7 +2,7 @@
 import type { Expression } from '../syntax/tree.ts'
 import { constantBounds } from './alternatives.ts'
 import { enter, opened, standsForItself } from './calls.ts'
-import { failure } from './code.ts'
+import { early, failure } from './code.ts'
 import type { Compiler } from './expressions.ts'
 import type { Formula, Scope } from './scope.ts'
 
@@ -35,9 +35,11 @@ export function claimsOf(compiler: Compiler, formula: Formula): TemporalClaim[] 
     case 'and':
       return e.parts.flatMap((part) => claimsOf(compiler, at(part)))
     case 'or': {
-      const [states, steps, ...others] = e.parts.flatMap((part) => claimsOf(compiler, at(part))).sort((a, b) => (a.kind < b.kind ? -1 : 1))
-      if (states?.kind === 'alwaysEventually' && states.steps === null && steps?.kind === 'takes' && others.length === 0)
-        return [{ ...states, steps }]
+      const each = e.parts.map((part) => claimsOf(compiler, at(part)))
+      if (each.length === 1) return each.flat()
+      if (each.length > 2 || each.some(({ length }) => length !== 1)) break
+      const [states, steps] = each.flat().sort((a, b) => (a.kind < b.kind ? -1 : 1))
+      if (states?.kind === 'alwaysEventually' && states.steps === null && steps?.kind === 'takes') return [{ ...states, steps }]
       break
     }
     case 'forall': {
@@ -168,8 +170,8 @@ export function isTemporal(compiler: Compiler, e: Expression, scope: Scope): boo
   if (e.kind === 'and' || e.kind === 'or') return e.parts.some((part) => is(part))
   if (e.kind === 'if') return is(e.then) || is(e.else)
   if (e.kind === 'forall' || e.kind === 'exists') {
-    const bounds = constantBounds(compiler, e, scope)
-    // Of the elements of an empty set, anything will do.
+    const { bounds } = early(() => ({ bounds: constantBounds(compiler, e, scope) })) ?? { bounds: [] }
+    // Of the elements of a set that is empty or has no value, anything will do.
     const names = e.bounds.flatMap((bound) => bound.names.flat()).map((name) => [name, { kind: 'value', value: false }] as const)
     return bounds !== null && is(e.body, bounds[0]?.inner ?? scope.with(names))
   }

@@ -70,7 +70,8 @@ function chainOf(
 
 /** A function that is evaluated where it is applied. */
 export function definedFunction(compiler: Compiler, binding: DefinedFunction, mode: Mode): AppliedFunction {
-  const known = binding.known.get(mode)
+  const variant = compiler.variantOf(mode)
+  const known = binding.known.get(variant)
   if (known !== undefined) return known
   const { locals } = compiler.machine
   const { bounds, body } = binding.definition
@@ -107,12 +108,12 @@ export function definedFunction(compiler: Compiler, binding: DefinedFunction, mo
       }
     },
   }
-  binding.known.set(mode, made)
+  binding.known.set(variant, made)
   const code = compiler.recursing(() => compiler.code(body, binding.scope.with(names), mode))
   const all = combined([code, ...sets])
   last = compiler.machine.slots
   made.code = { ...code, level: all.level, from: all.from >= first ? none : all.from }
-  compiler.keeps(made.code, first, () => binding.known.delete(mode))
+  compiler.keeps(made.code, first, () => binding.known.delete(variant))
   return made
 }
 

@@ -1,6 +1,7 @@
 /** Modules whose names mean something else elsewhere: Graphs, UndirectedGraphs and SVG. */
 import { changed, elementsOf, functionIn, isIn, listed, sequencesOver } from '../values/operators.ts'
 import { FunctionValue, functionOf, LazySet, type Operand, sequence, setOf, type TlaValue } from '../values/value.ts'
+import { applied } from './machine.ts'
 import { type Binding, plain } from './scope.ts'
 import { refusing } from './standard.ts'
 
@@ -8,7 +9,7 @@ import { refusing } from './standard.ts'
 interface Graph {
   readonly nodes: readonly TlaValue[]
   readonly edges: readonly TlaValue[]
-  /** Where an edge leads from each node. */
+  /** To which nodes an edge leads from each. */
   readonly next: ReadonlyMap<TlaValue, ReadonlySet<TlaValue>>
 }
 
@@ -25,12 +26,10 @@ function graphOf(value: Operand, isDirected: boolean): Graph {
   const record = functionIn(value)
   const found = known.get(record)
   if (found !== undefined) return found
-  const [edges, nodes] = ['edge', 'node'].map((field) => elementsOf(record.values[record.placeOf(field)] as TlaValue)) as [
-    TlaValue[],
-    TlaValue[],
-  ]
+  const [edges, nodes] = ['edge', 'node'].map((field) => elementsOf(applied(record, field))) as [TlaValue[], TlaValue[]]
   const next = new Map(nodes.map((node) => [node, new Set<TlaValue>()]))
   for (const [from, to] of edges.map(endsOf) as [TlaValue, TlaValue][]) {
+    if (!next.has(from) || !next.has(to)) continue
     next.get(from)?.add(to)
     if (!isDirected) next.get(to)?.add(from)
   }
@@ -40,7 +39,7 @@ function graphOf(value: Operand, isDirected: boolean): Graph {
 }
 
 function reachedFrom(start: TlaValue, { next }: Graph): ReadonlySet<TlaValue> {
-  const reached = new Set([start])
+  const reached = new Set(next.has(start) ? [start] : [])
   for (const node of reached) for (const other of next.get(node) ?? []) reached.add(other)
   return reached
 }

@@ -1,11 +1,12 @@
 /** An invariant in parts, each of which reads little of the state, so that it is judged once for many states. */
+import { isUserError } from '../../core/errors.ts'
 import type { Expression } from '../syntax/tree.ts'
 import { isIn, listed } from '../values/operators.ts'
 import { type TlaValue, textOf } from '../values/value.ts'
 import { constantBounds, eachOf } from './alternatives.ts'
 import { conditionOf } from './binders.ts'
 import { opened } from './calls.ts'
-import { none, placed } from './code.ts'
+import { early, none, placed } from './code.ts'
 import type { Compiler } from './expressions.ts'
 import type { VariablePart } from './parts.ts'
 import type { Code, Formula } from './scope.ts'
@@ -23,7 +24,18 @@ export function partsOfInvariant(
   const parts = new Map<string, () => boolean>()
   const put = (label: string, test: () => boolean): void => {
     const known = [...parts.keys()].filter((part) => part === label || part.startsWith(`${label} #`)).length
-    parts.set(known === 0 ? label : `${label} #${known + 1}`, test)
+    parts.set(known === 0 ? label : `${label} #${known + 1}`, parts.size === 0 ? test : guarded(test))
+  }
+  let undivided: (() => boolean) | undefined
+  /** A part may have no value where one before it is false: that is a violation, and no error. */
+  const guarded = (test: () => boolean) => (): boolean => {
+    try {
+      return test()
+    } catch (error) {
+      undivided ??= compiler.formula(formula)
+      if (isUserError(error) && !undivided()) return false
+      throw error
+    }
   }
   const add = (label: string, given: Formula): void => {
     const open = opened(compiler, given)
@@ -36,7 +48,7 @@ export function partsOfInvariant(
     label: string,
     { body, scope, fresh }: Formula & { readonly body: Extract<Expression, { kind: 'exists' | 'forall' }> },
   ): void => {
-    const bound = constantBounds(compiler, body, scope)
+    const bound = early(() => constantBounds(compiler, body, scope))
     if (bound !== null && bound.length + parts.size <= partsMax) {
       for (const { inner, texts } of bound) add(`${label}[${texts.join(', ')}]`, { body: body.body, scope: inner, fresh })
       return
@@ -45,7 +57,7 @@ export function partsOfInvariant(
       for (const part of body.body.parts) addEach(label, { body: { ...body, body: part }, scope, fresh })
       return
     }
-    const some = eachOf(compiler, body, conditionOf(body), scope)
+    const some = early(() => eachOf(compiler, body, conditionOf(body), scope))
     if (some === null || some.each.length + parts.size > partsMax) {
       put(label, compiler.formula({ body, scope, fresh }))
       return

@@ -1,10 +1,11 @@
 /** Modules become scopes: names with what they stand for. */
 import { UserError } from '../../core/errors.ts'
+import { getOrMake } from '../../core/get-or-make.ts'
 import { suggest } from '../../core/names.ts'
 import type { ConfiguredValue, TlcConfiguration } from '../syntax/configuration.ts'
 import { parseModule } from '../syntax/parser.ts'
 import { placeText } from '../syntax/tokens.ts'
-import type { Definition, Expression, Module, SourcePlace, Unit } from '../syntax/tree.ts'
+import type { Definition, Expression, Module, SourcePlace } from '../syntax/tree.ts'
 import { ModelValue } from '../values/value.ts'
 import { mentions } from './candidates.ts'
 import { failure } from './code.ts'
@@ -27,6 +28,8 @@ export class Modules {
   readonly #read: ReadModule
   readonly #configuration: TlcConfiguration
   readonly #parsed = new Map<string, Module>()
+  /** The constants and variables of each instance. */
+  readonly #parameters = new WeakMap<Scope, string[]>()
   /** Modules within others, whose names they know. */
   readonly #nested = new Set<Module>()
 
@@ -43,7 +46,7 @@ export class Modules {
     this.#parsed.set(module.name, module)
     // The configuration can name what is LOCAL to the specification itself.
     const units = module.units.map((unit) => (unit.kind === 'local' ? unit.definition : unit))
-    this.#extend({ ...module, units }, this.root, null, new Set())
+    this.#extend({ ...module, units }, this.root, null, true, new Set())
     for (const { name, value } of this.#configuration.constants) {
       // Also where it is never evaluated.
       if (value.kind === 'operator' && this.root.get(value.name) === undefined)
@@ -54,6 +57,7 @@ export class Modules {
       if (value.module === null && this.root.get(name)?.kind === 'variable')
         throw new UserError('bad-file', `the configuration gives a value to ${name}, which is a variable; do so in the initial states`)
       if (value.module !== null) this.#module(value.module, { module: 'the configuration', line: 0, column: 0 })
+      else if (this.root.own.get(name)?.kind === 'native') this.root.set(name, this.#configured(value))
       else if (this.root.has(name)) continue
       // What is built in is replaced for all modules.
       else if (this.#base.has(name)) this.#base.set(name, this.#configured(value))
@@ -65,8 +69,11 @@ export class Modules {
     }
   }
 
-  /** @param outside the scope that gives an instance's constants and variables their values; `null` for the specification itself */
-  #extend(module: Module, scope: Scope, outside: Scope | null, seen: Set<string>): void {
+  /**
+   * @param outside the scope that gives an instance's constants and variables their values; `null` for the specification itself
+   * @param isSpecification whether its definitions become those of the specification, which the configuration can replace
+   */
+  #extend(module: Module, scope: Scope, outside: Scope | null, isSpecification: boolean, seen: Set<string>): void {
     if (seen.has(module.name)) return
     seen.add(module.name)
     for (const unit of module.units) {
@@ -77,12 +84,12 @@ export class Modules {
     for (const { name, place } of module.extends) {
       const extended = this.#module(name, place)
       if (extended === null) addLibrary(name, scope)
-      else this.#extend(extended, scope, outside, seen)
+      else this.#extend(extended, scope, outside, isSpecification, seen)
     }
-    this.#units(module.units, scope, outside, module.name)
+    this.#units(module, scope, outside, isSpecification)
   }
 
-  #units(units: readonly Unit[], scope: Scope, outside: Scope | null, module: string): void {
+  #units({ units, name: module }: Module, scope: Scope, outside: Scope | null, isSpecification: boolean): void {
     // What the configuration replaces in this module alone, such as Nat.
     const replaced = this.#configuration.constants.flatMap(({ name, value }): [string, Binding][] =>
       value.module === module && this.#base.has(name) ? [[name, this.#configured(value)]] : [],
@@ -90,6 +97,7 @@ export class Modules {
     const hasOwn = replaced.length > 0 || units.some(({ kind }) => kind === 'local')
     const within = hasOwn ? scope.with(replaced) : scope
     for (const unit of units) {
+      if (unit.kind === 'constants' || unit.kind === 'variables') getOrMake(this.#parameters, scope, () => []).push(...unit.names)
       switch (unit.kind) {
         case 'constants':
           for (const name of unit.names) scope.set(name, outside === null ? this.#constant(name) : given(name, outside, scope))
@@ -107,14 +115,18 @@ export class Modules {
           // RECURSIVE has announced it for all.
           if (definition.kind !== 'recursive' && definition.name !== null && scope.has(definition.name))
             within.set(definition.name, scope.get(definition.name) as Binding)
-          this.define([definition], within, within, module, outside === null)
+          this.define([definition], within, within, module)
           break
         }
         default:
           if (unit.kind === 'operator') refuseSecond(unit, scope)
-          this.define([unit], scope, within, module, outside === null)
+          this.define([unit], scope, within, module, isSpecification)
       }
     }
+    // What it has from a LOCAL INSTANCE of a module that is built in, others may define anew.
+    if (hasOwn)
+      for (const [name, binding] of this.#base.own)
+        if (within.get(name) === binding) within.set(name, { ...this.#named(name), scope: this.#base })
   }
 
   #variable(name: string, scope: Scope, outside: Scope | null): void {
@@ -124,7 +136,7 @@ export class Modules {
         name,
         binding.kind === 'variable' || binding.kind === 'missing'
           ? binding
-          : { ...this.#named(name), scope: outside, mapped: { instance: scope, index: null } },
+          : { ...this.#named(name), scope: outside, mapped: { instance: scope.instances.at(-1) as symbol, index: null } },
       )
       return
     }
@@ -157,7 +169,7 @@ export class Modules {
         continue
       }
       if (definition.kind === 'instance') {
-        this.#instance(definition, scope, within)
+        this.#instance(definition, scope, within, isSpecification)
         continue
       }
       const { name } = definition
@@ -189,13 +201,15 @@ export class Modules {
     return found === undefined || (found.kind === 'operator' && found.name === name) ? null : found
   }
 
-  #instance(definition: Extract<Definition, { kind: 'instance' }>, scope: Scope, within: Scope): void {
+  #instance(definition: Extract<Definition, { kind: 'instance' }>, scope: Scope, within: Scope, isSpecification: boolean): void {
     const binding: Extract<Binding, { kind: 'instance' }> = { kind: 'instance', definition, scope: within, known: null }
     if (definition.name !== null) {
       scope.set(definition.name, binding)
       return
     }
-    for (const [name, one] of this.instance(binding, [], within, definition.place).own) if (!scope.has(name)) scope.set(name, one)
+    const inner = this.instance(binding, [], within, definition.place, isSpecification)
+    const parameters = this.#parameters.get(inner) ?? []
+    for (const [name, one] of inner.own) if (!scope.has(name) && !parameters.includes(name)) scope.set(name, one)
   }
 
   /** Whether an operator that is built in is used anywhere. */
@@ -204,7 +218,13 @@ export class Modules {
   }
 
   /** The names of an instance, with its parameters as the caller gives them. */
-  instance(binding: Extract<Binding, { kind: 'instance' }>, args: readonly Expression[], caller: Scope, place: SourcePlace): Scope {
+  instance(
+    binding: Extract<Binding, { kind: 'instance' }>,
+    args: readonly Expression[],
+    caller: Scope,
+    place: SourcePlace,
+    isSpecification = false,
+  ): Scope {
     const { definition, scope } = binding
     if (binding.known !== null) return binding.known
     if (args.length !== definition.parameters.length)
@@ -220,9 +240,9 @@ export class Modules {
     )
     const module = this.#module(definition.module, definition.place)
     const around = module !== null && this.#nested.has(module) ? scope : this.#base
-    const inner = new Scope(around)
+    const inner = new Scope(around, [], [...scope.instances, Symbol(definition.module)])
     if (module === null) addLibrary(definition.module, inner)
-    else this.#extend(module, inner, outside, new Set())
+    else this.#extend(module, inner, outside, isSpecification, new Set())
     for (const [name] of definition.substitutions)
       if (!inner.has(name))
         throw failure(

@@ -5,6 +5,13 @@ import type { Operand, TlaValue } from '../values/value.ts'
 /** Whether variables mean the state or the next one. */
 export type Mode = 'now' | 'next'
 
+/** The instances of modules that something is in, the outermost first. */
+export type Instances = readonly symbol[]
+export const noInstances: Instances = []
+
+/** Stands for all that the code of a definition depends on besides its text, see `Compiler.variantOf`. */
+export type CodeVariant = symbol
+
 /** An expression, ready to run. */
 export interface Code {
   readonly run: () => Operand
@@ -52,15 +59,15 @@ export interface Operator {
   readonly text: string
   readonly scope: Scope
   readonly isRecursive: boolean
-  /** Of one without parameters, by mode. */
-  readonly known: Map<Mode, Code>
+  /** Of one without parameters. */
+  readonly known: Map<CodeVariant, Code>
 }
 
 export interface DefinedFunction {
   readonly kind: 'function'
   readonly definition: Extract<Definition, { kind: 'function' }>
   readonly scope: Scope
-  readonly known: Map<Mode, AppliedFunction>
+  readonly known: Map<CodeVariant, AppliedFunction>
 }
 
 /** A function that is evaluated where it is applied, which may be in its own definition. */
@@ -75,7 +82,7 @@ export interface AppliedFunction {
 
 /** A variable of an instance that stands for an expression. To an ENABLED inside of the instance, it is a variable all the same. */
 export interface MappedVariable {
-  readonly instance: Scope
+  readonly instance: symbol
   /** Its number; `null` before it is needed. */
   index: number | null
 }
@@ -102,10 +109,16 @@ export function unnamed({ parameters, body }: Extract<Expression, { kind: 'lambd
 }
 
 export class Scope {
+  readonly instances: Instances
   readonly #outer: Scope | null
   readonly #bindings: Map<string, Binding>
 
-  constructor(outer: Scope | null, bindings: Iterable<readonly [string, Binding]> = []) {
+  constructor(
+    outer: Scope | null,
+    bindings: Iterable<readonly [string, Binding]> = [],
+    instances: Instances = outer?.instances ?? noInstances,
+  ) {
+    this.instances = instances
     this.#outer = outer
     this.#bindings = new Map(bindings)
   }
@@ -117,10 +130,6 @@ export class Scope {
   /** Whether the name is bound here, whatever is outside. */
   has(name: string): boolean {
     return this.#bindings.has(name)
-  }
-
-  isWithin(other: Scope): boolean {
-    return this === other || this.#outer?.isWithin(other) === true
   }
 
   set(name: string, binding: Binding): void {

@@ -29,10 +29,13 @@ export class Reduction {
    */
   static of(space: Space, strategy: Strategy, reserve: (bytes: number) => void): Reduction {
     const { machine } = space
-    const { model, symmetry, properties, alikeBy } = machine.program
+    const { model, symmetry, properties, unchecked, alikeBy } = machine.program
     if (symmetry === null) throw badOption(`model ${model.name} declares no \`symmetry\`; add it to the model, or check without symmetry`)
     if (alikeBy !== null) throw badOption(`symmetry cannot be combined with ${alikeBy.name}; check without symmetry`)
     if (strategy !== 'bfs') throw badOption(`symmetry needs the strategy bfs, not ${strategy}`)
+    const [part] = [...properties].find(([, { partOf }]) => partOf !== undefined && unchecked.includes(partOf)) ?? []
+    if (part !== undefined)
+      throw badOption(`symmetry cannot decide ${part} without the other parts of its formula; check them all, or check without symmetry`)
     const whole = [...properties].find(([, property]) => isLiveness(property))
     if (whole !== undefined) {
       throw badOption(
