@@ -9,6 +9,10 @@ const modules = {
   Doubles: 'CONSTANT N Twice == 2 * N',
   Bounded: tla`CONSTANT N LOCAL INSTANCE Doubles WITH N <- 1 Below(n) == n < N`,
   Tops: 'LOCAL INSTANCE FiniteSetsExt Top(S) == Max(S)',
+  Zeros: 'Max(S) == 0',
+  Common: 'Limit == 1',
+  Limited: 'LOCAL INSTANCE Common Within(n) == n < Limit',
+  Directed: 'INSTANCE Graphs Is(g) == IsDirectedGraph(g)',
   Threes: 'LOCAL K == 3 Three == K',
   Asks: 'Can(A) == ENABLED A',
   Grows: tla`VARIABLE v
@@ -124,6 +128,11 @@ describe('x counts up to 3', () => {
     ],
     ['or a definition that this uses', 'INSTANCE Counts Far == 3', 'Limit <- Far', []],
     ['or an operator of a library', `INSTANCE Graphs Far(g) == x < 3 ${counting('IsDirectedGraph(0)')}`, 'IsDirectedGraph <- Far', []],
+    ['also within an instance', `INSTANCE Directed Far(g) == x < 3 ${counting('Is(0)')}`, 'IsDirectedGraph <- Far', []],
+    ['or a definition that an instance shares', `C == INSTANCE Common ${counting('x < C!Limit')}`, 'Limit = 3', ['Common']],
+    ['or that a LOCAL one does', counting('Within(x)'), 'Limit = 3', ['Limited', 'Common']],
+    ['where a module defines what a later one has from a LOCAL INSTANCE', counting('x < Top({3})'), '', ['Zeros', 'Tops']],
+    ['by another name', tla`y == x Next == LET z == y IN x < 3 /\ z' = x + 1`, '', []],
     ['where an instance has a constant of the same name', counting('Below(x)'), 'N = 3', ['Bounded']],
     ['where it defines what another module has from a LOCAL INSTANCE', `Max(S) == 0 ${counting('x < Top({3})')}`, '', ['Tops']],
     ['where the configuration replaces what is LOCAL to another module, too', `K == 9 ${counting('x < Three')}`, 'K = 1', ['Threes']],
@@ -141,6 +150,7 @@ describe('x counts up to 3', () => {
 it.each([
   ['of initial states that a constraint cuts off', 'x < 1', 'CONSTRAINT Low'],
   ['with a condition, on a step that is cut off', 'TRUE => [](x < 2)', 'ACTION_CONSTRAINT Slow'],
+  ['for each element of a set that is an argument', 'LET All(S) == \\A i \\in S : <>(x = i) IN All(2..3)', ''],
   ['whose one disjunct is a conjunction', '\\/ []<>(x = 7) /\\ []<><<Next>>_x', ''],
   ['with a set that its first conjunct rules out', '[]Guarded', 'INVARIANT Guarded'],
 ])('violated is a property %s', (_, property, configuration) => {
@@ -149,7 +159,7 @@ Next == x' = (x + 1) % 3
 Spec == x \in 0..1 /\ [][Next]_x /\ WF_x(Next)
 Low == x < 1
 Slow == x' < 2
-Guarded == 0 > 0 /\ \A j \in 1..(2 \div 0) : x < j
+Guarded == 0 > 0 /\ x \subseteq 1..(2 \div 0) /\ \A j \in 1..(2 \div 0) : x < j
 Property == ${property}`
   expect(found(body, `SPECIFICATION Spec PROPERTY Property ${configuration}`).verdict).toBe('violated')
 })

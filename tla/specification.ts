@@ -5,7 +5,7 @@ import { Actions } from './semantics/actions.ts'
 import { treatsAlike } from './semantics/alike.ts'
 import { type Alternative, alternativesOf } from './semantics/alternatives.ts'
 import { opened } from './semantics/calls.ts'
-import { failure, type Go } from './semantics/code.ts'
+import { early, failure, type Go } from './semantics/code.ts'
 import { Compiler } from './semantics/expressions.ts'
 import { claimsOf, type TemporalClaim } from './semantics/formulas.ts'
 import { partsOfInvariant } from './semantics/invariants.ts'
@@ -96,7 +96,7 @@ export class Specification {
       const { binding } = element.kind === 'name' ? this.#compiler.resolve(element, scope) : { binding: null }
       if (range === undefined || binding?.kind !== 'variable') return
       const code = this.#compiler.code(range, scope, 'now')
-      const value = code.level === 0 && code.from === Number.POSITIVE_INFINITY ? code.run() : null
+      const value = code.level === 0 && code.from === Number.POSITIVE_INFINITY ? early(code.run) : null
       if (value instanceof ListedSet || value instanceof LazySet) this.#machine.ranges.set(binding.index, value)
     }
     for (const name of this.#configuration.invariants) look(this.#named(name))

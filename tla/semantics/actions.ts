@@ -258,6 +258,8 @@ export class Actions {
       return this.#compiler.isFree(binding.mapped)
         ? this.#compiler.mappedVariable(binding, binding.mapped)
         : this.#variable(binding.body, binding.scope)
+    if (binding.kind === 'late' || (binding.kind === 'operator' && binding.parameters.length === 0 && !binding.isRecursive))
+      return this.#variable(binding.body, binding.scope)
     return binding.kind === 'variable' ? binding.index : null
   }
 

@@ -169,18 +169,22 @@ function constantOf(compiler: Compiler, e: Expression, scope: Scope): TlaValue |
   return code.level === 0 && code.from === none ? listed(code.run()) : null
 }
 
-/** The scopes inside a quantifier over constant sets, one for each choice; `null` where the sets depend on the state, or are too large. */
+/**
+ * The scopes inside a quantifier over constant sets, one for each choice; `null` where the sets depend on the state, or are too large.
+ * @param mayHaveLocals whether arguments and definitions of LET count as constants where their values are
+ */
 export function constantBounds(
   compiler: Compiler,
   { bounds }: Extract<Expression, { kind: 'exists' | 'forall' }>,
   scope: Scope,
+  mayHaveLocals = false,
 ): readonly { readonly inner: Scope; readonly texts: readonly string[] }[] | null {
   const sets: (readonly TlaValue[])[] = []
   const names: (string | readonly string[])[] = []
   for (const { names: bound, set, place } of bounds) {
     if (set === null) throw failure(place, 'a quantifier without a set cannot be evaluated; add \\in and a set')
     const code = compiler.code(set, scope, 'now')
-    if (code.level > 0 || code.from !== Number.POSITIVE_INFINITY) return null
+    if (code.level > 0 || (code.from < none && !mayHaveLocals)) return null
     for (const name of bound) {
       names.push(name)
       sets.push(elementsOf(code.run()))

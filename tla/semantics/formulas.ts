@@ -43,7 +43,7 @@ export function claimsOf(compiler: Compiler, formula: Formula): TemporalClaim[] 
       break
     }
     case 'forall': {
-      const bound = constantBounds(compiler, e, scope)
+      const bound = constantBounds(compiler, e, scope, true)
       if (bound !== null) return bound.flatMap(({ inner }) => claimsOf(compiler, { body: e.body, scope: inner, fresh }))
       break
     }
@@ -132,7 +132,7 @@ function alwaysClaims(compiler: Compiler, formula: Formula): TemporalClaim[] {
   if (!isTemporal(compiler, body, scope)) return [{ kind: 'always', ...open }]
   if (body.kind === 'and') return body.parts.flatMap((part) => alwaysClaims(compiler, at(part)))
   if (body.kind === 'forall') {
-    const bound = constantBounds(compiler, body, scope)
+    const bound = constantBounds(compiler, body, scope, true)
     if (bound !== null) return bound.flatMap(({ inner }) => alwaysClaims(compiler, { body: body.body, scope: inner, fresh }))
   }
   const [from, to] = body.kind === 'name' ? body.args : []
@@ -170,7 +170,7 @@ export function isTemporal(compiler: Compiler, e: Expression, scope: Scope): boo
   if (e.kind === 'and' || e.kind === 'or') return e.parts.some((part) => is(part))
   if (e.kind === 'if') return is(e.then) || is(e.else)
   if (e.kind === 'forall' || e.kind === 'exists') {
-    const { bounds } = early(() => ({ bounds: constantBounds(compiler, e, scope) })) ?? { bounds: [] }
+    const { bounds } = early(() => ({ bounds: constantBounds(compiler, e, scope, true) })) ?? { bounds: [] }
     // Of the elements of a set that is empty or has no value, anything will do.
     const names = e.bounds.flatMap((bound) => bound.names.flat()).map((name) => [name, { kind: 'value', value: false }] as const)
     return bounds !== null && is(e.body, bounds[0]?.inner ?? scope.with(names))

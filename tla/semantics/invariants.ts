@@ -102,7 +102,7 @@ function elementsWithin(
   const code = (e: Expression): Code => compiler.code(e, inside.scope, 'now')
   const into = (one: VariablePart, e: Expression) => elementsWithin(compiler, one, { ...inside, body: e })
   const { domain, parts } = part
-  if (body.kind === 'functions' && domain !== null && domain === listed(code(body.from).run()))
+  if (body.kind === 'functions' && domain !== null && domain === early(() => listed(code(body.from).run())))
     return parts.flatMap((one) => into(one, body.to))
   const fields = body.kind === 'records' ? new Map<TlaValue, Expression>(body.fields) : null
   if (fields !== null && domain?.elements.length === fields.size && domain.elements.every((name) => fields.has(name)))

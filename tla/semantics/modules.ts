@@ -30,6 +30,8 @@ export class Modules {
   readonly #parsed = new Map<string, Module>()
   /** The constants and variables of each instance. */
   readonly #parameters = new WeakMap<Scope, string[]>()
+  /** The specification, and all modules that it extends. */
+  #extended: ReadonlySet<Module> = new Set()
   /** Modules within others, whose names they know. */
   readonly #nested = new Set<Module>()
 
@@ -46,6 +48,7 @@ export class Modules {
     this.#parsed.set(module.name, module)
     // The configuration can name what is LOCAL to the specification itself.
     const units = module.units.map((unit) => (unit.kind === 'local' ? unit.definition : unit))
+    this.#extended = this.#withExtended(module)
     this.#extend({ ...module, units }, this.root, null, true, new Set())
     for (const { name, value } of this.#configuration.constants) {
       // Also where it is never evaluated.
@@ -57,7 +60,6 @@ export class Modules {
       if (value.module === null && this.root.get(name)?.kind === 'variable')
         throw new UserError('bad-file', `the configuration gives a value to ${name}, which is a variable; do so in the initial states`)
       if (value.module !== null) this.#module(value.module, { module: 'the configuration', line: 0, column: 0 })
-      else if (this.root.own.get(name)?.kind === 'native') this.root.set(name, this.#configured(value))
       else if (this.root.has(name)) continue
       // What is built in is replaced for all modules.
       else if (this.#base.has(name)) this.#base.set(name, this.#configured(value))
@@ -83,13 +85,46 @@ export class Modules {
     }
     for (const { name, place } of module.extends) {
       const extended = this.#module(name, place)
-      if (extended === null) addLibrary(name, scope)
+      if (extended === null) this.#addLibrary(name, scope, isSpecification)
       else this.#extend(extended, scope, outside, isSpecification, seen)
     }
     this.#units(module, scope, outside, isSpecification)
   }
 
-  #units({ units, name: module }: Module, scope: Scope, outside: Scope | null, isSpecification: boolean): void {
+  #withExtended(module: Module): ReadonlySet<Module> {
+    const all = new Set([module])
+    for (const one of all) for (const { name, place } of one.extends) all.add(this.#module(name, place) ?? module)
+    return all
+  }
+
+  #addLibrary(name: string, scope: Scope, isSpecification: boolean): void {
+    for (const [operator, binding] of Object.entries(libraries.get(name) ?? {})) {
+      const replaced = this.#replacement(operator, name, isSpecification)
+      scope.set(operator, replaced === null ? binding : this.#configured(replaced))
+    }
+  }
+
+  /** Whether an instance has the constants and variables of the specification, as far as it has any yet. */
+  #isUnchanged(instance: Scope): boolean {
+    return (this.#parameters.get(instance) ?? []).every((name) => instance.get(name) === this.root.get(name))
+  }
+
+  /** What a module has from a LOCAL INSTANCE of one that is built in, modules beside it may define anew. */
+  #keepBuiltIn(module: Module, within: Scope): void {
+    const units = [...this.#withExtended(module)].flatMap((one) =>
+      one.units.map((unit) => (unit.kind === 'local' ? unit.definition : unit)),
+    )
+    const own = new Set(units.flatMap((unit) => ('names' in unit ? unit.names : 'name' in unit && unit.name !== null ? [unit.name] : [])))
+    const mayHaveMore =
+      this.#nested.has(module) || units.some((unit) => unit.kind === 'instance' && unit.name === null && !builtIn.has(unit.module))
+    for (const [name, binding] of this.#base.own) {
+      const isOfOthers = !mayHaveMore && !own.has(name) && !within.has(name) && within.get(name)?.kind === 'operator'
+      if (isOfOthers || within.get(name) === binding) within.set(name, { ...this.#named(name), scope: this.#base })
+    }
+  }
+
+  #units(whole: Module, scope: Scope, outside: Scope | null, isSpecification: boolean): void {
+    const { units, name: module } = whole
     // What the configuration replaces in this module alone, such as Nat.
     const replaced = this.#configuration.constants.flatMap(({ name, value }): [string, Binding][] =>
       value.module === module && this.#base.has(name) ? [[name, this.#configured(value)]] : [],
@@ -120,13 +155,11 @@ export class Modules {
         }
         default:
           if (unit.kind === 'operator') refuseSecond(unit, scope)
-          this.define([unit], scope, within, module, isSpecification)
+          // A module that is both extended and used in an instance has its definitions once.
+          this.define([unit], scope, within, module, isSpecification || (this.#extended.has(whole) && this.#isUnchanged(scope)))
       }
     }
-    // What it has from a LOCAL INSTANCE of a module that is built in, others may define anew.
-    if (hasOwn)
-      for (const [name, binding] of this.#base.own)
-        if (within.get(name) === binding) within.set(name, { ...this.#named(name), scope: this.#base })
+    if (hasOwn) this.#keepBuiltIn(whole, within)
   }
 
   #variable(name: string, scope: Scope, outside: Scope | null): void {
@@ -241,7 +274,7 @@ export class Modules {
     const module = this.#module(definition.module, definition.place)
     const around = module !== null && this.#nested.has(module) ? scope : this.#base
     const inner = new Scope(around, [], [...scope.instances, Symbol(definition.module)])
-    if (module === null) addLibrary(definition.module, inner)
+    if (module === null) this.#addLibrary(definition.module, inner, isSpecification)
     else this.#extend(module, inner, outside, isSpecification, new Set())
     for (const [name] of definition.substitutions)
       if (!inner.has(name))
@@ -272,10 +305,6 @@ function refuseSecond({ name, text, body }: Extract<Definition, { kind: 'operato
   const first = scope.own.get(name)
   if (first?.kind === 'operator' && first.name === name && first.text !== text)
     throw failure(body.place, `${name} is defined at ${placeText(first.body.place)} already; give one of them another name`)
-}
-
-function addLibrary(name: string, scope: Scope): void {
-  for (const [operator, binding] of Object.entries(libraries.get(name) ?? {})) scope.set(operator, binding)
 }
 
 /** What stands outside under the name that an instance does not replace. */
