@@ -47,7 +47,7 @@ const long: Readonly<Record<string, number>> = {
   'KeyValueStore/MCKVSSafetySmall': 15,
   'LeastCircularSubstring/MCLeastCircularSubstringMedium': 43,
   'MultiCarElevator/ElevatorSafetyMedium': 233,
-  'NanoBlockchain/MCNanoMedium': 46,
+  'NanoBlockchain/MCNanoMedium': 20,
   'PaxosHowToWinATuringAward/MCPaxosSmall': 18,
   'SimplifiedFastPaxos/FastPaxos': 16,
   'SlidingPuzzles/SlidingPuzzles': 23,
@@ -63,7 +63,7 @@ const untried: Readonly<Record<string, string>> = {
     'holds, after 12 minutes; what remains in memory of 4,504,500 initial states would leave the others too little memory',
   'KeyValueStore/MCKVSSafetyLarge': 'TLC takes seven hours',
   'MultiCarElevator/ElevatorSafetyLarge': 'holds, after 10 minutes: 59,007,145 states',
-  'NanoBlockchain/MCNanoLarge': '120 million states, as others have counted with TLC: two and a half hours at 14,000 a second',
+  'NanoBlockchain/MCNanoLarge': '120 million states, as others have counted with TLC: an hour and three quarters at 20,000 a second',
   'TLC/TestMCReachability': 'every order in which a graph of 50 nodes can be explored; how long TLC takes was not published',
   'dag-consensus/TLCSailfish2': 'a node more than TLCSailfish1; how long TLC takes was not published',
 }
