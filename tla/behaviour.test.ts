@@ -346,7 +346,7 @@ Differ == ~I!IsNone(None)`
       High: 'LOCAL Limit == 5\nLOCAL INSTANCE Low\nLOCAL Max(S) == 0\nIsHigh(n) == n > Limit /\\ ~IsLow(n)',
     }
     const assumption = 'ASSUME Limit = 3 /\\ ~IsLow(3) /\\ ~IsHigh(3) /\\ IsHigh(6) /\\ Max({1, 2}) = 2'
-    const model = specification(`LOCAL Limit == 3\n${assumption}`, '', others, ['Low', 'High'])
+    const model = specification(`LOCAL Limit == 3\n${assumption}`, '', others, { Test: ['Low', 'High'] })
     expect(await check(model)).toMatchObject({ verdict: 'holds' })
   })
 

@@ -141,7 +141,10 @@ function withConstants(configuration: TlcConfiguration, c: Readonly<Record<strin
       const given = c[constant.name] as Given
       return {
         name: constant.name,
-        value: { ...constant.value, value: typeof given === 'string' ? constantIn(given, `--set ${constant.name}`) : given },
+        value: {
+          ...constant.value,
+          value: typeof given === 'string' ? constantIn(given, `the value ${given} of ${constant.name}`) : given,
+        },
       }
     }),
   }

@@ -144,7 +144,7 @@ describe('names are not passed over', () => {
   })
 
   it('where two modules define one, unless they do so alike', () => {
-    const extending = (...names: string[]) => check(specification(counter, 'SPECIFICATION Spec INVARIANT Inv', others, names))
+    const extending = (...names: string[]) => check(specification(counter, 'SPECIFICATION Spec INVARIANT Inv', others, { Test: names }))
     expect(() => extending('One', 'Other')).toThrow('Other.tla:3:8: Inv is defined at One.tla:3:8 already')
     expect(extending('One', 'Alike').verdict).toBe('violated')
     expect(() => extending('Nope')).toThrow('Test.tla:2:53: module Nope is not there')

@@ -26,7 +26,7 @@ May == ENABLED Step /\ Can(v' = v + 1)`,
 }
 
 function found(body: string, configuration: string, extended: readonly string[] = []) {
-  const { verdict, levels } = check(specification(body, `${configuration} CHECK_DEADLOCK FALSE`, modules, extended))
+  const { verdict, levels } = check(specification(body, `${configuration} CHECK_DEADLOCK FALSE`, modules, { Test: extended }))
   return { verdict, levels }
 }
 
@@ -183,6 +183,44 @@ it.each([
   ],
 ])('%s says that %s', (library, formula) => {
   expect(found(`ASSUME ${formula}`, '', [library]).verdict).toBe('holds')
+})
+
+describe('what the configuration replaces in a module', () => {
+  const others = {
+    Base: 'Limit == 1 IsSmall(n) == n \\in Nat',
+    Counter: tla`VARIABLE x Next == x < Limit /\ x' = x + 1`,
+    Shell: 'VARIABLE x INSTANCE Counter',
+  }
+  const body = tla`VARIABLE x C == INSTANCE Counter Init == x = 0 Next == C!Next Three == 3 Few == 0..1 Small == C!IsSmall(x)`
+  const run = (replaced: string) => {
+    const configuration = `CONSTANT ${replaced} INIT Init NEXT Next INVARIANT Small CHECK_DEADLOCK FALSE`
+    return check(specification(body, configuration, others, { Counter: ['Base'] }))
+  }
+
+  it.each(['Limit <- [Base] Three', 'Limit <- [Counter] Three', 'Limit = [Counter] 3'])(
+    'may be from one that it extends: %s',
+    (replaced) => {
+      expect(run(replaced)).toMatchObject({ verdict: 'holds', distinct: 4 })
+    },
+  )
+
+  it.each(['Base', 'Counter', 'Naturals'])('may be built in: %s', (module) => {
+    expect(run(`Limit = [Base] 3 Nat <- [${module}] Few`)).toMatchObject({ verdict: 'violated', distinct: 3 })
+  })
+
+  it.each([
+    ['Limmit <- [Counter] Three', 'replaces Limmit in Counter, which has no such definition; did you mean "Limit"?'],
+    ['Next <- [Shell] Three', 'replaces Next in Shell, which has no such definition; name the module that defines it'],
+    ['Limit <- [Naturals] Three', 'replaces Limit in Naturals, which has no such definition'],
+  ])('must be there: %s', (replaced, message) => {
+    expect(() => run(replaced)).toThrow(message)
+  })
+})
+
+it('a recursive operator that is LOCAL hides none of other modules', () => {
+  const others = { Open: 'h(n) == 100', Closed: 'RECURSIVE h(_) LOCAL h(n) == IF n = 0 THEN 0 ELSE 2 + h(n - 1) Twice(n) == h(n)' }
+  const model = specification(tla`ASSUME h(1) = 100 /\ Twice(3) = 6`, '', others, { Test: ['Open', 'Closed'] })
+  expect(check(model).verdict).toBe('holds')
 })
 
 it('a choice that would be lost is refused', () => {

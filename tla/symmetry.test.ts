@@ -112,7 +112,7 @@ describe('SYMMETRY', () => {
     ['it has some permutations only', 'SYMMETRY Round', 'SYMMETRY Round is not supported'],
     ['it is not about model values', 'SYMMETRY Strings', 'SYMMETRY Strings is not supported'],
     ['it is no set', 'SYMMETRY Seven', 'SYMMETRY Seven is not supported'],
-    ['there is none', '', 'model Test declares no `symmetry`'],
+    ['there is none', '', 'model Test declares no SYMMETRY'],
   ])('is refused where %s', (_, configuration, message, init = 'Init') => {
     expect(refusal(asked(configuration, 'p1, p2, p3', init))).toContain(message)
   })

@@ -3,6 +3,7 @@ import type { Actions } from './semantics/actions.ts'
 import { type Alternative, alternativesOf } from './semantics/alternatives.ts'
 import { FailedAssert, failure, type Go } from './semantics/code.ts'
 import type { Compiler } from './semantics/expressions.ts'
+import { afresh } from './semantics/locals.ts'
 import type { TlaMachine } from './semantics/machine.ts'
 import type { Formula } from './semantics/scope.ts'
 import { answers, type Cells, type Storage, type StoreReads } from './semantics/store.ts'
@@ -68,10 +69,7 @@ function wayOf(alternatives: readonly Alternative[], { compiler: { machine }, se
       (then, guard) => search.search(guard.body, guard.scope, 'now', then),
       search.search(body, scope, 'now', end(body.place)),
     )
-    return (): boolean => {
-      for (const slot of fresh) machine.locals[slot] = undefined
-      return go()
-    }
+    return afresh(machine, fresh, go)
   })
   const isChoice = alternatives.length > 1 || choices.count > before
   let last: Found | null = null
@@ -102,7 +100,13 @@ function wayOf(alternatives: readonly Alternative[], { compiler: { machine }, se
     alternatives,
     written: alternatives[0] as Alternative,
     isChoice,
-    outcomes: (s) => lookAt(s).outcomes,
+    outcomes: (s) => {
+      try {
+        return lookAt(s).outcomes
+      } catch (error) {
+        throw error instanceof FailedAssert ? failure(undefined, `${error.message}; ${beyondAssert}`) : error
+      }
+    },
     keepsAsserts: (s) => {
       try {
         lookAt(s)
@@ -119,6 +123,8 @@ function wayOf(alternatives: readonly Alternative[], { compiler: { machine }, se
     },
   }
 }
+
+const beyondAssert = 'nothing is defined beyond it, and a check without --property and --max-violations shows the trace'
 
 const hiddenChoice =
   'this action chooses among next states behind => or deep in a recursion, which is not supported; choose outside of it, or write IF for =>'

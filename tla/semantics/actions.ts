@@ -1,18 +1,16 @@
 /** Actions as searches: each way to make one true is a next state. */
-import { contains, type ExceptUpdate, type Expression, isBare } from '../syntax/tree.ts'
-import { elementsOf, equal, isIn, isInfinite, listed } from '../values/operators.ts'
+import type { Expression } from '../syntax/tree.ts'
+import { elementsOf, equal, isIn, listed } from '../values/operators.ts'
 import type { TlaValue } from '../values/value.ts'
 import { bind, conditionOf } from './binders.ts'
 import { enter } from './calls.ts'
-import { mentions, singles } from './candidates.ts'
 import { failure, type Go, placed, ReadTooEarly } from './code.ts'
 import type { Compiler } from './expressions.ts'
-import { updateOf } from './functions.ts'
-import { newLocals } from './locals.ts'
-import { type Patch, type SetPatch, same, type TlaMachine } from './machine.ts'
-import { partAt, type VariablePart } from './parts.ts'
+import { afresh } from './locals.ts'
+import { same, type TlaMachine } from './machine.ts'
+import { patchOf, variableOf } from './patches.ts'
 import { isUnrolling, unrolled } from './recursion.ts'
-import { type Binding, lateLocals, type Mode, type Operator, type Scope } from './scope.ts'
+import { lateLocals, type Mode, type Operator, type Scope } from './scope.ts'
 import { composition } from './standard.ts'
 
 /** What tells the ways apart: the elements that were chosen on the way. */
@@ -86,7 +84,7 @@ export class Actions {
       }
       case 'let': {
         const { scope: inner, fresh } = compiler.define(e.definitions, scope)
-        return this.#fresh(fresh, this.search(e.body, inner, mode, then))
+        return afresh(this.#machine, fresh, this.search(e.body, inner, mode, then))
       }
       case 'unchanged':
         return this.#unchanged(e.body, scope, then)
@@ -193,7 +191,7 @@ export class Actions {
 
   #call(operator: Operator, { args, place }: Extract<Expression, { kind: 'name' }>, scope: Scope, mode: Mode, then: Go): Go {
     const { scope: inner, fresh } = enter(this.#compiler, operator, args, scope, place)
-    return this.#fresh(fresh, this.search(operator.body, inner, mode, then))
+    return afresh(this.#machine, fresh, this.search(operator.body, inner, mode, then))
   }
 
   /** It is a test as long as all that it reads has a value: a search would go on behind the `\/` that ends the recursion. */
@@ -244,33 +242,19 @@ export class Actions {
 
   /** The variable of `x'`, or of `x` in an initial state. */
   #assigned(e: Expression, scope: Scope, mode: Mode): number | null {
-    if (mode === 'next') return this.#variable(e, scope)
-    if (e.kind === 'prime') return this.#variable(e.body, scope)
+    if (mode === 'next') return variableOf(this.#compiler, e, scope)
+    if (e.kind === 'prime') return variableOf(this.#compiler, e.body, scope)
     // An argument may be a variable's next value: Send(m, memory, memory').
     const binding = e.kind === 'name' && e.args.length === 0 && e.path.length === 0 ? scope.get(e.name) : undefined
     return binding?.kind === 'expression' ? this.#assigned(binding.body, binding.scope, mode) : null
   }
 
-  #variable(e: Expression, scope: Scope): number | null {
-    if (e.kind !== 'name' || e.args.length > 0 || scope.get(e.path[0]?.name ?? e.name) === undefined) return null
-    const { binding } = this.#compiler.resolve(e, scope)
-    if (binding.kind === 'expression' && binding.mapped !== undefined)
-      return this.#compiler.isFree(binding.mapped)
-        ? this.#compiler.mappedVariable(binding, binding.mapped)
-        : this.#variable(binding.body, binding.scope)
-    if (binding.kind === 'late' || (binding.kind === 'operator' && binding.parameters.length === 0 && !binding.isRecursive))
-      return this.#variable(binding.body, binding.scope)
-    return binding.kind === 'variable' ? binding.index : null
-  }
-
   #assign(variable: number, e: Expression, scope: Scope, mode: Mode, then: Go): Go {
     const machine = this.#machine
     this.#assignments++
-    if (mode === 'now' && this.#variable(e, scope) === variable) return this.#keep(variable, then)
+    if (mode === 'now' && variableOf(this.#compiler, e, scope) === variable) return this.#keep(variable, then)
     const isKept = mode === 'now' && variable < machine.names.length
-    const patch = isKept
-      ? (this.#patch(variable, e, scope) ?? this.#setPatch(variable, e, scope) ?? this.#elementPatch(variable, e, scope))
-      : null
+    const patch = isKept ? patchOf(this.#compiler, variable, e, scope) : null
     const { run } = this.#compiler.code(e, scope, mode)
     return () => {
       if (machine.next[variable] !== undefined) return equal(machine.nextOf(variable), run()) && then()
@@ -294,99 +278,6 @@ export class Actions {
     }
   }
 
-  /** `[x EXCEPT ![i] = ...]` of a function that is kept element by element needs no other element. */
-  #patch(variable: number, e: Expression, scope: Scope): (() => Patch | null) | null {
-    if (e.kind !== 'except' || this.#variable(e.function, scope) !== variable) return null
-    const machine = this.#machine
-    const updates = e.updates.flatMap(inside).map((update) => updateOf(this.#compiler, update, scope, 'now'))
-    return () => {
-      const { store } = machine
-      const root = store?.partsOf(variable) ?? null
-      if (store === null || root === null || root.domain === null) return null
-      const changes = new Map<VariablePart, TlaValue>()
-      for (const { path, change } of updates) {
-        const to = path()
-        const part = partAt(root, to)
-        // One within another: the function is changed as a whole.
-        if (part === null || [...changes.keys()].some((other) => other.path.length !== part.path.length)) return null
-        // In this state, it may be a function with another domain.
-        const old = changes.get(part) ?? store.part(part)
-        if (old === null) return null
-        changes.set(part, change(old, to.slice(part.path.length)))
-      }
-      return { changes }
-    }
-  }
-
-  /** `[i \in S |-> ... x[i] ...]` needs no element that stays as it is, and the function as a whole need not be made. */
-  #elementPatch(variable: number, e: Expression, scope: Scope): (() => Patch | null) | null {
-    if (e.kind === 'let') {
-      const { scope: inner, fresh } = this.#compiler.define(e.definitions, scope)
-      const patch = this.#elementPatch(variable, e.body, inner)
-      return patch && this.#fresh(fresh, patch)
-    }
-    if (e.kind !== 'function') return null
-    const [{ name, set } = { name: [], set: null }, ...others] = singles(e.bounds)
-    if (typeof name !== 'string' || set === null || others.length > 0) return null
-    const compiler = this.#compiler
-    const names: [string, Binding][] = []
-    const assign = newLocals(compiler, name, names)
-    const inner = scope.with(names)
-    const isElement = (part: Expression): boolean =>
-      part.kind === 'apply' &&
-      isBare(part.argument) &&
-      part.argument.name === name &&
-      isBare(part.function) &&
-      this.#variable(part.function, inner) === variable
-    // A patch reads the function, which is not worth it where the rule does not.
-    if (!contains(e.body, isElement)) return null
-    /** What an element becomes; `null` where it stays. */
-    const elementBy = (body: Expression): (() => TlaValue | null) => {
-      if (body.kind === 'if') {
-        const { run: test } = compiler.test(body.test, inner, 'now')
-        const [yes, no] = [elementBy(body.then), elementBy(body.else)]
-        return () => (test() ? yes() : no())
-      }
-      if (isElement(body)) return () => null
-      const { run } = compiler.code(body, inner, 'now')
-      return () => listed(run())
-    }
-    const element = elementBy(e.body)
-    const { run: domain } = compiler.code(set, scope, 'now')
-    const machine = this.#machine
-    return () => {
-      const { store } = machine
-      const root = store?.partsOf(variable) ?? null
-      if (store === null || root === null || root.domain === null || listed(domain()) !== root.domain) return null
-      const changes = new Map<VariablePart, TlaValue>()
-      for (const part of root.parts) {
-        assign(part.path.at(-1) as TlaValue)
-        const value = element()
-        if (value !== null) changes.set(part, value)
-      }
-      const [known = root.parts[0] as VariablePart] = changes.keys()
-      // In this state, it may be a function with another domain.
-      return store.part(known) === null ? null : { changes }
-    }
-  }
-
-  /** `x \cup {a}` and `x \ {a}`, of a set that is kept element by element. */
-  #setPatch(variable: number, e: Expression, scope: Scope): (() => SetPatch | null) | null {
-    if (e.kind !== 'name' || e.path.length > 0 || !['\\cup', '\\'].includes(e.name)) return null
-    const [left, right] = e.args as [Expression, Expression]
-    const isLeft = this.#variable(left, scope) === variable
-    if (!isLeft && (e.name === '\\' || this.#variable(right, scope) !== variable)) return null
-    const machine = this.#machine
-    const { run } = this.#compiler.code(isLeft ? right : left, scope, 'now')
-    return () => {
-      if ((machine.store?.has(variable, false) ?? null) === null) return null
-      const given = run()
-      if (isInfinite(given)) return null
-      const elements = elementsOf(given)
-      return e.name === '\\' ? { added: [], removed: elements } : { added: elements, removed: [] }
-    }
-  }
-
   #choose(variable: number, set: Expression, scope: Scope, mode: Mode, then: Go): Go {
     const machine = this.#machine
     this.#assignments++
@@ -407,22 +298,13 @@ export class Actions {
   #unchanged(e: Expression, scope: Scope, then: Go): Go {
     if (e.kind === 'tuple') return e.elements.reduceRight<Go>((go, element) => this.#unchanged(element, scope, go), then)
     if (e.kind === 'name') {
-      const variable = this.#variable(e, scope)
+      const variable = variableOf(this.#compiler, e, scope)
       if (variable !== null) return this.#keep(variable, then)
       const { binding } = this.#compiler.resolve(e, scope)
       if (binding.kind === 'operator' && binding.parameters.length === 0) return this.#unchanged(binding.body, binding.scope, then)
       if (binding.kind === 'expression' || binding.kind === 'late') return this.#unchanged(binding.body, binding.scope, then)
     }
     return this.#test({ place: e.place, kind: 'unchanged', body: e }, scope, 'now', then)
-  }
-
-  #fresh<T>(fresh: readonly number[], go: () => T): () => T {
-    if (fresh.length === 0) return go
-    const { locals } = this.#machine
-    return () => {
-      for (const slot of fresh) locals[slot] = undefined
-      return go()
-    }
   }
 }
 
@@ -437,12 +319,4 @@ function testOrSearch(test: () => boolean, search: Go, then: Go): Go {
     }
     return then()
   }
-}
-
-/** `![a] = [@ EXCEPT !.b = 1]` says `![a].b = 1`. */
-function inside(update: ExceptUpdate): ExceptUpdate[] {
-  const { path, value } = update
-  if (value.kind !== 'except' || value.function.kind !== 'name' || value.function.name !== '@') return [update]
-  if (value.updates.some((inner) => mentions(inner.path, '@'))) return [update]
-  return value.updates.flatMap((inner) => inside({ path: [...path, ...inner.path], value: inner.value }))
 }

@@ -8,7 +8,7 @@ import { bindingCode, unlistedElements } from './binders.ts'
 import { callNative, callOperator, enter, standsForItself, withOwnLocals } from './calls.ts'
 import { combined, constant, failure, located, none, once, oncePerState, placed, TemporalUse } from './code.ts'
 import { applicationCode, definedFunction, updateOf } from './functions.ts'
-import { localCode } from './locals.ts'
+import { afresh, localCode } from './locals.ts'
 import type { TlaMachine } from './machine.ts'
 import { membershipCode, subsetCode } from './membership.ts'
 import { valuesIn } from './problems.ts'
@@ -144,12 +144,7 @@ export class Compiler {
 
   /** A test of a formula by itself. */
   formula({ body, scope, fresh }: Formula): () => boolean {
-    const { run } = this.test(body, scope, 'now')
-    const { locals } = this.machine
-    return () => {
-      for (const slot of fresh) locals[slot] = undefined
-      return run()
-    }
+    return afresh(this.machine, fresh, this.test(body, scope, 'now').run)
   }
 
   /** The value of an expression by itself. */

@@ -31,3 +31,12 @@ export function localCode({ locals }: TlaMachine, { slot, primed }: Extract<Bind
   if (mode === 'next') primed?.()
   return { run: () => locals[slot] as Operand, level: primed === undefined ? 0 : 1, from: slot }
 }
+
+/** The same, after what some locals held is forgotten. */
+export function afresh<T>({ locals }: TlaMachine, fresh: readonly number[], run: () => T): () => T {
+  if (fresh.length === 0) return run
+  return () => {
+    for (const slot of fresh) locals[slot] = undefined
+    return run()
+  }
+}

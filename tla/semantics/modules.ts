@@ -5,12 +5,13 @@ import { suggest } from '../../core/names.ts'
 import type { ConfiguredValue, TlcConfiguration } from '../syntax/configuration.ts'
 import { parseModule } from '../syntax/parser.ts'
 import { placeText } from '../syntax/tokens.ts'
-import type { Definition, Expression, Module, SourcePlace } from '../syntax/tree.ts'
+import type { Definition, Expression, Module, SourcePlace, Unit } from '../syntax/tree.ts'
 import { ModelValue } from '../values/value.ts'
 import { mentions } from './candidates.ts'
 import { failure } from './code.ts'
 import { libraries } from './graphs.ts'
 import type { TlaMachine } from './machine.ts'
+import { whereDefined } from './replacements.ts'
 import { type Binding, Scope, unnamed } from './scope.ts'
 import { builtIn, standard } from './standard.ts'
 
@@ -20,13 +21,15 @@ export type ReadModule = (name: string) => { readonly text: string; readonly fil
 /** Modules of proofs: nothing in them is run. */
 const forProvers = /(Theorems|Induction|_proofs?)$/
 
+const configuration: SourcePlace = { module: 'the configuration', line: 0, column: 0 }
+
 export class Modules {
   readonly root: Scope
   readonly assumptions: { readonly body: Expression; readonly scope: Scope }[] = []
   readonly #base: Scope
   readonly #machine: TlaMachine
   readonly #read: ReadModule
-  readonly #configuration: TlcConfiguration
+  #constants: TlcConfiguration['constants']
   readonly #parsed = new Map<string, Module>()
   /** The constants and variables of each instance. */
   readonly #parameters = new WeakMap<Scope, string[]>()
@@ -35,22 +38,26 @@ export class Modules {
   /** Modules within others, whose names they know. */
   readonly #nested = new Set<Module>()
 
-  constructor(machine: TlaMachine, read: ReadModule, configuration: TlcConfiguration) {
+  constructor(machine: TlaMachine, read: ReadModule, { constants }: TlcConfiguration) {
     this.#machine = machine
     this.#read = read
-    this.#configuration = configuration
+    this.#constants = constants
     this.#base = new Scope(null, standard)
     this.root = new Scope(this.#base)
   }
 
   /** Loads the specification itself, whose constants have the values of the configuration. */
   load(module: Module): void {
-    this.#parsed.set(module.name, module)
+    this.#know(module)
     // The configuration can name what is LOCAL to the specification itself.
     const units = module.units.map((unit) => (unit.kind === 'local' ? unit.definition : unit))
     this.#extended = this.#withExtended(module)
+    this.#constants = whereDefined(this.#constants, (name) => {
+      const named = this.#module(name, configuration)
+      return named === null ? [] : [...this.#withExtended(named)]
+    })
     this.#extend({ ...module, units }, this.root, null, true, new Set())
-    for (const { name, value } of this.#configuration.constants) {
+    for (const { name, value } of this.#constants) {
       // Also where it is never evaluated.
       if (value.kind === 'operator' && this.root.get(value.name) === undefined)
         throw new UserError(
@@ -59,10 +66,9 @@ export class Modules {
         )
       if (value.module === null && this.root.get(name)?.kind === 'variable')
         throw new UserError('bad-file', `the configuration gives a value to ${name}, which is a variable; do so in the initial states`)
-      if (value.module !== null) this.#module(value.module, { module: 'the configuration', line: 0, column: 0 })
-      else if (this.root.has(name)) continue
+      if (value.module !== null || this.root.has(name)) continue
       // What is built in is replaced for all modules.
-      else if (this.#base.has(name)) this.#base.set(name, this.#configured(value))
+      if (this.#base.has(name)) this.#base.set(name, this.#configured(value))
       else if (value.kind === 'operator' || !(value.value instanceof ModelValue && value.value.name === name))
         throw new UserError(
           'bad-file',
@@ -78,11 +84,6 @@ export class Modules {
   #extend(module: Module, scope: Scope, outside: Scope | null, isSpecification: boolean, seen: Set<string>): void {
     if (seen.has(module.name)) return
     seen.add(module.name)
-    for (const unit of module.units) {
-      if (unit.kind !== 'module') continue
-      this.#parsed.set(unit.module.name, unit.module)
-      this.#nested.add(unit.module)
-    }
     for (const { name, place } of module.extends) {
       const extended = this.#module(name, place)
       if (extended === null) this.#addLibrary(name, scope, isSpecification)
@@ -126,12 +127,12 @@ export class Modules {
   #units(whole: Module, scope: Scope, outside: Scope | null, isSpecification: boolean): void {
     const { units, name: module } = whole
     // What the configuration replaces in this module alone, such as Nat.
-    const replaced = this.#configuration.constants.flatMap(({ name, value }): [string, Binding][] =>
+    const replaced = this.#constants.flatMap(({ name, value }): [string, Binding][] =>
       value.module === module && this.#base.has(name) ? [[name, this.#configured(value)]] : [],
     )
     const hasOwn = replaced.length > 0 || units.some(({ kind }) => kind === 'local')
     const within = hasOwn ? scope.with(replaced) : scope
-    for (const unit of units) {
+    for (const unit of units.flatMap((one) => announced(one, units))) {
       if (unit.kind === 'constants' || unit.kind === 'variables') getOrMake(this.#parameters, scope, () => []).push(...unit.names)
       switch (unit.kind) {
         case 'constants':
@@ -145,14 +146,9 @@ export class Modules {
           break
         case 'module':
           break
-        case 'local': {
-          const { definition } = unit
-          // RECURSIVE has announced it for all.
-          if (definition.kind !== 'recursive' && definition.name !== null && scope.has(definition.name))
-            within.set(definition.name, scope.get(definition.name) as Binding)
-          this.define([definition], within, within, module)
+        case 'local':
+          this.define([unit.definition], within, within, module)
           break
-        }
         default:
           if (unit.kind === 'operator') refuseSecond(unit, scope)
           // A module that is both extended and used in an instance has its definitions once.
@@ -188,7 +184,7 @@ export class Modules {
   #named(name: string): Extract<Binding, { kind: 'expression' }> {
     return {
       kind: 'expression',
-      body: { kind: 'name', name, args: [], path: [], place: { module: 'the configuration', line: 0, column: 0 } },
+      body: { kind: 'name', name, args: [], path: [], place: configuration },
       scope: this.root,
     }
   }
@@ -229,7 +225,7 @@ export class Modules {
 
   /** What the configuration puts in the place of a definition: in one module only, or in the specification itself. */
   #replacement(name: string, module: string, isSpecification: boolean): ConfiguredValue | null {
-    const all = this.#configuration.constants.flatMap((one) => (one.name === name ? [one.value] : []))
+    const all = this.#constants.flatMap((one) => (one.name === name ? [one.value] : []))
     const found = all.find((value) => value.module === module) ?? (isSpecification ? all.find((value) => value.module === null) : undefined)
     return found === undefined || (found.kind === 'operator' && found.name === name) ? null : found
   }
@@ -295,9 +291,28 @@ export class Modules {
       throw failure(place, `module ${name} is not there; put ${name}.tla beside the specification`)
     }
     const module = parseModule(file.text, file.file)
-    this.#parsed.set(name, module)
+    this.#know(module, name)
     return module
   }
+
+  #know(module: Module, name: string = module.name): void {
+    this.#parsed.set(name, module)
+    for (const unit of module.units) {
+      if (unit.kind !== 'module') continue
+      this.#nested.add(unit.module)
+      this.#know(unit.module)
+    }
+  }
+}
+
+/** What RECURSIVE announces is LOCAL where its definition is. */
+function announced(unit: Unit, units: readonly Unit[]): Unit[] {
+  if (unit.kind !== 'recursive') return [unit]
+  return unit.names.map((name) => {
+    const definition: Definition = { kind: 'recursive', names: [name] }
+    const isLocal = units.some((one) => one.kind === 'local' && one.definition.kind === 'operator' && one.definition.name === name)
+    return isLocal ? { kind: 'local', definition } : definition
+  })
 }
 
 /** Of two modules that define a name in different ways, one would be passed over. */

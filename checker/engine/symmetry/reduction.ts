@@ -29,8 +29,9 @@ export class Reduction {
    */
   static of(space: Space, strategy: Strategy, reserve: (bytes: number) => void): Reduction {
     const { machine } = space
-    const { model, symmetry, properties, unchecked, alikeBy } = machine.program
-    if (symmetry === null) throw badOption(`model ${model.name} declares no \`symmetry\`; add it to the model, or check without symmetry`)
+    const { model, symmetry, properties, unchecked, alikeBy, tlc } = machine.program
+    const missing = tlc === null ? 'no `symmetry`; add it to the model' : 'no SYMMETRY; add it to the configuration'
+    if (symmetry === null) throw badOption(`model ${model.name} declares ${missing}, or check without symmetry`)
     if (alikeBy !== null) throw badOption(`symmetry cannot be combined with ${alikeBy.name}; check without symmetry`)
     if (strategy !== 'bfs') throw badOption(`symmetry needs the strategy bfs, not ${strategy}`)
     const [part] = [...properties].find(([, { partOf }]) => partOf !== undefined && unchecked.includes(partOf)) ?? []

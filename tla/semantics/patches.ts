@@ -1,0 +1,129 @@
+/** Next values that differ from the present ones in a few elements. A step that changes only these need not read the others. */
+import { contains, type ExceptUpdate, type Expression, isBare } from '../syntax/tree.ts'
+import { elementsOf, isInfinite, listed } from '../values/operators.ts'
+import type { TlaValue } from '../values/value.ts'
+import { mentions, singles } from './candidates.ts'
+import type { Compiler } from './expressions.ts'
+import { updateOf } from './functions.ts'
+import { afresh, newLocals } from './locals.ts'
+import type { Patch, SetPatch } from './machine.ts'
+import { partAt, type VariablePart } from './parts.ts'
+import type { Binding, Scope } from './scope.ts'
+
+/** Of `x' = e`, where `e` has such a form. It gives `null` in states in which the variable is not kept element by element. */
+export function patchOf(compiler: Compiler, variable: number, e: Expression, scope: Scope): (() => Patch | SetPatch | null) | null {
+  return exceptPatch(compiler, variable, e, scope) ?? setPatch(compiler, variable, e, scope) ?? elementPatch(compiler, variable, e, scope)
+}
+
+/** The variable that an expression is another name for. */
+export function variableOf(compiler: Compiler, e: Expression, scope: Scope): number | null {
+  if (e.kind !== 'name' || e.args.length > 0 || scope.get(e.path[0]?.name ?? e.name) === undefined) return null
+  const { binding } = compiler.resolve(e, scope)
+  if (binding.kind === 'expression' && binding.mapped !== undefined)
+    return compiler.isFree(binding.mapped)
+      ? compiler.mappedVariable(binding, binding.mapped)
+      : variableOf(compiler, binding.body, binding.scope)
+  if (binding.kind === 'late' || (binding.kind === 'operator' && binding.parameters.length === 0 && !binding.isRecursive))
+    return variableOf(compiler, binding.body, binding.scope)
+  return binding.kind === 'variable' ? binding.index : null
+}
+
+/** `[x EXCEPT ![i] = ...]` of a function that is kept element by element needs no other element. */
+function exceptPatch(compiler: Compiler, variable: number, e: Expression, scope: Scope): (() => Patch | null) | null {
+  if (e.kind !== 'except' || variableOf(compiler, e.function, scope) !== variable) return null
+  const { machine } = compiler
+  const updates = e.updates.flatMap(inside).map((update) => updateOf(compiler, update, scope, 'now'))
+  return () => {
+    const { store } = machine
+    const root = store?.partsOf(variable) ?? null
+    if (store === null || root === null || root.domain === null) return null
+    const changes = new Map<VariablePart, TlaValue>()
+    for (const { path, change } of updates) {
+      const to = path()
+      const part = partAt(root, to)
+      // One within another: the function is changed as a whole.
+      if (part === null || [...changes.keys()].some((other) => other.path.length !== part.path.length)) return null
+      // In this state, it may be a function with another domain.
+      const old = changes.get(part) ?? store.part(part)
+      if (old === null) return null
+      changes.set(part, change(old, to.slice(part.path.length)))
+    }
+    return { changes }
+  }
+}
+
+/** `[i \in S |-> ... x[i] ...]` needs no element that stays as it is, and the function as a whole need not be made. */
+function elementPatch(compiler: Compiler, variable: number, e: Expression, scope: Scope): (() => Patch | null) | null {
+  if (e.kind === 'let') {
+    const { scope: inner, fresh } = compiler.define(e.definitions, scope)
+    const patch = elementPatch(compiler, variable, e.body, inner)
+    return patch && afresh(compiler.machine, fresh, patch)
+  }
+  if (e.kind !== 'function') return null
+  const [{ name, set } = { name: [], set: null }, ...others] = singles(e.bounds)
+  if (typeof name !== 'string' || set === null || others.length > 0) return null
+  const names: [string, Binding][] = []
+  const assign = newLocals(compiler, name, names)
+  const inner = scope.with(names)
+  const isElement = (part: Expression): boolean =>
+    part.kind === 'apply' &&
+    isBare(part.argument) &&
+    part.argument.name === name &&
+    isBare(part.function) &&
+    variableOf(compiler, part.function, inner) === variable
+  // A patch reads the function, which is not worth it where the rule does not.
+  if (!contains(e.body, isElement)) return null
+  /** What an element becomes; `null` where it stays. */
+  const elementBy = (body: Expression): (() => TlaValue | null) => {
+    if (body.kind === 'if') {
+      const { run: test } = compiler.test(body.test, inner, 'now')
+      const [yes, no] = [elementBy(body.then), elementBy(body.else)]
+      return () => (test() ? yes() : no())
+    }
+    if (isElement(body)) return () => null
+    const { run } = compiler.code(body, inner, 'now')
+    return () => listed(run())
+  }
+  const element = elementBy(e.body)
+  const { run: domain } = compiler.code(set, scope, 'now')
+  const { machine } = compiler
+  return () => {
+    const { store } = machine
+    const root = store?.partsOf(variable) ?? null
+    if (store === null || root === null || root.domain === null || listed(domain()) !== root.domain) return null
+    const changes = new Map<VariablePart, TlaValue>()
+    for (const part of root.parts) {
+      assign(part.path.at(-1) as TlaValue)
+      const value = element()
+      if (value !== null) changes.set(part, value)
+    }
+    const [known = root.parts[0] as VariablePart] = changes.keys()
+    // In this state, it may be a function with another domain.
+    return store.part(known) === null ? null : { changes }
+  }
+}
+
+/** `x \cup {a}` and `x \ {a}`, of a set that is kept element by element. */
+function setPatch(compiler: Compiler, variable: number, e: Expression, scope: Scope): (() => SetPatch | null) | null {
+  if (e.kind !== 'name' || e.path.length > 0 || !['\\cup', '\\'].includes(e.name)) return null
+  const [left, right] = e.args as [Expression, Expression]
+  const isLeft = variableOf(compiler, left, scope) === variable
+  if (!isLeft && (e.name === '\\' || variableOf(compiler, right, scope) !== variable)) return null
+  const { machine } = compiler
+  const { run } = compiler.code(isLeft ? right : left, scope, 'now')
+  return () => {
+    if ((machine.store?.has(variable, false) ?? null) === null) return null
+    const given = run()
+    if (isInfinite(given)) return null
+    const elements = elementsOf(given)
+    return e.name === '\\' ? { added: [], removed: elements } : { added: elements, removed: [] }
+  }
+}
+
+/** `![a] = [@ EXCEPT !.b = 1]` says `![a].b = 1`. */
+function inside(update: ExceptUpdate): ExceptUpdate[] {
+  const { path, value } = update
+  if (value.kind !== 'except' || value.function.kind !== 'name' || value.function.name !== '@') return [update]
+  if (value.updates.some((inner) => mentions(inner.path, '@'))) return [update]
+  return value.updates.flatMap((inner) => inside({ path: [...path, ...inner.path], value: inner.value }))
+}
