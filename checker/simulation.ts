@@ -11,7 +11,7 @@ import { requireBoolean, requireList, requireNothing } from './language/actions.
 import { withChoices } from './language/choices.ts'
 import { type AccumulatorKind, domainOf, type SlotAccess } from './language/collections.ts'
 import { Combinations } from './language/combinations.ts'
-import { deadlockProperty, initialValues, type Program, type ProgramAction, requireInitial } from './language/program.ts'
+import { deadlockProperty, deadlockText, initialValues, type Program, type ProgramAction, requireInitial } from './language/program.ts'
 import { type LivenessProperty, requireJudgement, wrongText } from './language/properties.ts'
 import type { StateObject } from './language/state.ts'
 import type { PropertyKind, TraceStep } from './trace.ts'
@@ -241,7 +241,7 @@ export function simulation(program: Program): Simulation {
           property: deadlockProperty,
           kind: 'deadlock',
           part: null,
-          message: 'no action is enabled, but `done` is false',
+          message: deadlockText(program),
         })
       }
       return findings

@@ -9,9 +9,10 @@ import { pick } from '../core/collections.ts'
 import { UserError } from '../core/errors.ts'
 import { counted, plural } from '../core/text/quantities.ts'
 import { assigned, type Command, collect } from './command.ts'
+import { withConfiguration } from './configuration.ts'
 import { besideFiles, type OutputFile, requireOutputs, saveText } from './files.ts'
 import { exitStatus, type Io, printingTo } from './io.ts'
-import { type LoadedModel, loadModel, withConfiguration } from './load-model.ts'
+import { type LoadedModel, loadModel } from './load-model.ts'
 import { afterCheck } from './next-commands.ts'
 import { duration, size, whole } from './quantities.ts'
 import { reportText } from './report.ts'
@@ -23,7 +24,6 @@ import type { Saved } from './trace-file.ts'
 
 interface Flags {
   readonly set?: readonly string[]
-  readonly config?: string
   readonly bug?: readonly string[]
   readonly property?: readonly string[]
   readonly witness?: string
@@ -55,10 +55,8 @@ interface Flags {
 }
 
 export const defineCheck: Command = (command, io, end) => {
-  command
-    .optionsGroup('What to check:')
+  withConfiguration(command.optionsGroup('What to check:'), 'argument')
     .option('--set <name=value>', 'override a constant (repeatable)', collect)
-    .option('--config <file>', 'configuration of a TLA+ specification (default: the .cfg file beside it)')
     .option('--bug <name>', 'enable a known bug, with constants small enough to expose it (repeatable)', collect)
     .option('--property <name>', 'check only this property (repeatable)', collect)
     .addOption(
@@ -209,10 +207,10 @@ async function runners({ queue, workers }: Flags, io: Io): Promise<(loaded: Load
 }
 
 function requestOf(model: string, flags: Flags): CheckRequest {
-  const { set = [], config, bug = [], property = [], purityCheck } = flags
+  const { set = [], bug = [], property = [], purityCheck } = flags
   return {
     ...pick(flags, requestFlags),
-    model: withConfiguration(model, config),
+    model,
     constants: assigned(set),
     bugs: [...new Set(bug)],
     properties: [...new Set(property)],

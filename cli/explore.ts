@@ -5,6 +5,7 @@ import { UserError } from '../core/errors.ts'
 import { openBrowser, startExplorer } from '../traces/explorer/index.ts'
 import type { TraceDocument } from '../traces/index.ts'
 import { assigned, type Command, collect } from './command.ts'
+import { withConfiguration } from './configuration.ts'
 import { requireWritableFolder } from './files.ts'
 import { exitStatus, type Io } from './io.ts'
 import { loadModel } from './load-model.ts'
@@ -23,7 +24,7 @@ interface Flags {
 }
 
 export const defineExplore: Command = (command, io, end) => {
-  command
+  withConfiguration(command, 'argument')
     .option('--set <name=value>', 'override a constant (repeatable)', collect)
     .option('--bug <name>', 'enable a known bug, with constants small enough to expose it (repeatable)', collect)
     .option('--property <name>', 'check only this property (repeatable)', collect)

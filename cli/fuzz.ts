@@ -3,6 +3,7 @@ import { UserError } from '../core/errors.ts'
 import { counted, plural } from '../core/text/quantities.ts'
 import { type FuzzProgress, type FuzzResult, fuzz, showFuzz, targets } from '../traces/index.ts'
 import { assigned, type Command, collect } from './command.ts'
+import { withConfiguration } from './configuration.ts'
 import { besideFiles, type OutputFile, requireOutputs } from './files.ts'
 import { exitStatus, hasColours, type Io, printWidth } from './io.ts'
 import { loadModel, looksLikeFile } from './load-model.ts'
@@ -29,7 +30,7 @@ interface Flags {
 const statuses = { conforms: exitStatus.holds, diverged: exitStatus.violated, inconclusive: exitStatus.inconclusive } as const
 
 export const defineFuzz: Command = (command, io, end) => {
-  command
+  withConfiguration(command, 'argument')
     .option('--on <target>', `${targets.map(({ name }) => name).join(', ')}, or a file with an implementation as its default export`)
     .option('--level <level>', "target setting, such as the isolation level 'repeatable read'")
     .option('--target <url>', 'URL of your own server; only objects of this run are changed (default: private)')

@@ -5,6 +5,7 @@ import { printed, type StyledText, span, textWidth, visible, wrap } from '../cor
 import { models } from '../models/index.ts'
 import { mentions, modelsCalled, themes } from '../models/themes.ts'
 import type { Command } from './command.ts'
+import { withConfiguration } from './configuration.ts'
 import { exitStatus, type Printing, printingTo } from './io.ts'
 import { loadModel, looksLikeFile } from './load-model.ts'
 import { titleOf } from './summary.ts'
@@ -28,7 +29,7 @@ interface Described {
 }
 
 export const defineList: Command = (command, io, end) => {
-  command
+  withConfiguration(command, 'argument')
     .option('--json', 'print the result as a single JSON document')
     .addHelpText(
       'after',

@@ -1,8 +1,8 @@
-import { copyFileSync, mkdtempSync, rmSync } from 'node:fs'
+import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { loadModel, withConfiguration } from './load-model.ts'
+import { loadModel } from './load-model.ts'
 
 it('a specification may have its ending in capital letters', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'counterpoint-capitals-'))
@@ -10,8 +10,19 @@ it('a specification may have its ending in capital letters', async () => {
     for (const ending of ['tla', 'cfg'])
       copyFileSync(`examples/tla/Lease.${ending}`, join(folder, `Lease.${ending === 'tla' ? 'TLA' : ending}`))
     const beside = await loadModel('Lease.TLA', folder)
-    const named = await loadModel(withConfiguration('Lease.TLA', 'Lease.cfg'), folder)
+    const named = await loadModel('Lease.TLA#Lease.cfg', folder)
     expect([beside.model.name, named.model.name]).toEqual(['Lease', 'Lease'])
+  } finally {
+    rmSync(folder, { recursive: true })
+  }
+})
+
+it('PlusCal without its translation is refused', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'counterpoint-pluscal-'))
+  try {
+    writeFileSync(join(folder, 'Count.tla'), '---- MODULE Count ----\n(* --fair algorithm count { variable x = 0; { x := 1 } } *)\n====\n')
+    writeFileSync(join(folder, 'Count.cfg'), 'SPECIFICATION Spec')
+    await expect(loadModel('Count.tla', folder)).rejects.toThrow('Count.tla: its PlusCal algorithm is not translated')
   } finally {
     rmSync(folder, { recursive: true })
   }

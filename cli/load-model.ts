@@ -32,13 +32,6 @@ export async function loadModel(name: string, cwd: string): Promise<LoadedModel>
   return catalogued(name)
 }
 
-/** The name of a specification with a configuration other than the one beside it, whose path is relative to the specification. */
-export function withConfiguration(name: string, configuration: string | undefined): string {
-  if (configuration === undefined) return name
-  if (!/\.tla$/i.test(name)) throw new UserError('bad-option', '--config is for TLA+ specifications, whose names end in .tla; remove it')
-  return `${name}#${relative(dirname(name), configuration)}`
-}
-
 async function loadSpecification(
   shown: string,
   configuration: string | undefined,

@@ -5,6 +5,7 @@ import { plural } from '../core/text/quantities.ts'
 import { printed, span, visible, wrap } from '../core/text/text.ts'
 import { findingText, type Replay, targets } from '../traces/index.ts'
 import type { Command } from './command.ts'
+import { withConfiguration } from './configuration.ts'
 import { exitStatus, type Printing, printingTo } from './io.ts'
 import { whole } from './quantities.ts'
 import { type RealFlags, replayOnTarget } from './replay-on.ts'
@@ -17,7 +18,7 @@ interface Flags extends RealFlags {
 }
 
 export const defineReplay: Command = (command, io, end) => {
-  command
+  withConfiguration(command, 'option')
     .option('--model <model>', 'model name or file (default: the model that the trace names)')
     .option('--json', 'print the result as a single JSON document')
     .optionsGroup('On a real system:')

@@ -9,6 +9,7 @@ import { reportHtml } from '../traces/html/report.ts'
 import { traceReport } from '../traces/html/trace-report.ts'
 import type { Drawable, Replay, TraceReportOptions } from '../traces/index.ts'
 import type { Command } from './command.ts'
+import { withConfiguration } from './configuration.ts'
 import { besideFiles, type OutputFile, requireOutputs, saveText } from './files.ts'
 import { exitStatus, printingTo } from './io.ts'
 import { afterShow, commandLines } from './next-commands.ts'
@@ -34,7 +35,7 @@ const forms = {
 } as const
 
 export const defineShow: Command = (command, io, end) => {
-  command
+  withConfiguration(command, 'option')
     .option('--model <model>', 'model name or file (default: the model that the trace names)')
     .option('--width <columns>', 'width of the drawing (default: that of the terminal, or 80)', whole(40))
     .option('--html <file>', 'write a self-contained HTML report instead')

@@ -166,7 +166,9 @@ function coverage(result: CheckResult, program: Program, stopped: boolean): Styl
   }
   if (outside > 0) lines.push(`${plural(outside, 'successor')} outside the boundary, not explored`)
   if (result.growing.length > 0)
-    lines.push(`still growing: ${result.growing.slice(0, 3).join(', ')}; if this never ends, add a \`boundary\` to the model`)
+    lines.push(
+      `still growing: ${result.growing.slice(0, 3).join(', ')}; if this never ends, ${program.tlc === null ? 'add a `boundary` to the model' : 'limit it by a CONSTRAINT'}`,
+    )
   if (limit === null && stopped)
     lines.push(`partial counts: the search stopped at the ${result.witness === null ? 'violation' : 'witness'}`)
   return lines.map((line) => [span(line)])

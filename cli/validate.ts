@@ -6,6 +6,7 @@ import { readLog } from '../traces/validation/log.ts'
 import { showValidation } from '../traces/validation/show-validation.ts'
 import { validating } from '../traces/validation/validate.ts'
 import { assigned, type Command, collect } from './command.ts'
+import { withConfiguration } from './configuration.ts'
 import { besideFiles, fileNamedIn, type OutputFile, readText, requireOutputs } from './files.ts'
 import { exitStatus, type Io, printingTo } from './io.ts'
 import { type LoadedModel, loadModel, looksLikeFile } from './load-model.ts'
@@ -29,7 +30,7 @@ interface Flags {
 }
 
 export const defineValidate: Command = (command, io, end) => {
-  command
+  withConfiguration(command, 'option')
     .option('--model <model>', 'model name or file (default: the model that the header names)')
     .option('--set <name=value>', 'override a constant (repeatable)', collect)
     .option('--bug <name>', 'enable a known bug (repeatable)', collect)

@@ -28,5 +28,13 @@ export function loadTla(path: string, options: TlaOptions = {}): Model {
     const file = moduleBeside(path, name)
     return file === null ? null : { text: readText(file), file: basename(file) }
   }
-  return modelOf(parseModule(readText(path), basename(path)), read, parseConfiguration(readText(config), basename(config)), basename(path))
+  const text = readText(path)
+  const module = parseModule(text, basename(path))
+  if (
+    /--(fair\s+)?algorithm\b/.test(text) &&
+    module.extends.every(({ name }) => moduleBeside(path, name) === null) &&
+    !module.units.some(({ kind }) => kind === 'variables')
+  )
+    throw new UserError('bad-file', `${path}: its PlusCal algorithm is not translated; run pcal.trans of the TLA+ tools on it`)
+  return modelOf(module, read, parseConfiguration(readText(config), basename(config)), basename(path))
 }

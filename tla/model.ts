@@ -143,7 +143,7 @@ function withConstants(configuration: TlcConfiguration, c: Readonly<Record<strin
         name: constant.name,
         value: {
           ...constant.value,
-          value: typeof given === 'string' ? constantIn(given, `the value ${given} of ${constant.name}`) : given,
+          value: typeof given === 'string' ? constantIn(given, `constant ${constant.name}`) : given,
         },
       }
     }),

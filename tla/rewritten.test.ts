@@ -223,6 +223,52 @@ it('a recursive operator that is LOCAL hides none of other modules', () => {
   expect(check(model).verdict).toBe('holds')
 })
 
+describe('a part of a definition', () => {
+  const body = tla`VARIABLE x
+Begins == /\ x \in 0..1
+          /\ x > 0
+Steps(n) == \/ x < 3 /\ x' = x + n
+            \/ x' = 9
+Whole == /\ Begins!1
+         /\ [][Steps(1)!1]_[value |-> x]
+         /\ WF_x(Steps(1)!1)
+Unfair == Whole!1 /\ Whole!2
+Claims == /\ <>(x = 3)
+          /\ <>(x = 9)
+Ends == Claims!1
+Deep == Steps(1)!1!1`
+
+  it('can give values to variables, and be temporal', () => {
+    expect(found(body, 'SPECIFICATION Whole PROPERTY Ends')).toEqual({ verdict: 'holds', levels: [2, 1, 1] })
+    expect(found(body, 'SPECIFICATION Unfair PROPERTY Ends').verdict).toBe('violated')
+  })
+
+  it('does not change how a set is stored', () => {
+    const sets = tla`VARIABLE s Init == s = {} Next == s' = s \cup {1} Both == s \subseteq {1} /\ s = {} First == Both!1 Second == Both!2`
+    const { violations } = check(specification(sets, 'INIT Init NEXT Next INVARIANTS First Second'))
+    expect(violations[0]?.trace.initial).toEqual({ s: '{}' })
+  })
+
+  it('has parts itself', () => {
+    expect(found(body, 'SPECIFICATION Whole INVARIANT Deep')).toEqual({ verdict: 'violated', levels: [2, 1, 1] })
+  })
+})
+
+it.each([
+  ['[](x > 1 => [](x > 1))', 'holds'],
+  ['[](x = 1 => [](x = 1))', 'violated'],
+])('%s: %s', (formula, verdict) => {
+  const body = tla`VARIABLE x Spec == x = 0 /\ [][x < 3 /\ x' = x + 1]_x Stays == ${formula}`
+  expect(found(body, 'SPECIFICATION Spec PROPERTY Stays').verdict).toBe(verdict)
+})
+
+it.each([
+  [tla`Init == y = x /\ x = 0 Inv == TRUE`, 'x is read before it has a value; give it one further up'],
+  [tla`Init == x = 0 /\ y = 0 Inv == x' = 0`, "x' stands in a formula about one state"],
+])('%s is refused', (definitions, message) => {
+  expect(() => found(`VARIABLES x, y Next == FALSE ${definitions}`, 'INIT Init NEXT Next INVARIANT Inv')).toThrow(message)
+})
+
 it('a choice that would be lost is refused', () => {
   const body = tla`VARIABLE x Init == x = 0 Next == x = 0 => x' \in {1, 2}`
   expect(() => found(body, 'INIT Init NEXT Next')).toThrow('chooses among next states behind =>')

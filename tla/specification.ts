@@ -4,7 +4,7 @@ import { UserError } from '../core/errors.ts'
 import { Actions } from './semantics/actions.ts'
 import { treatsAlike } from './semantics/alike.ts'
 import { type Alternative, alternativesOf } from './semantics/alternatives.ts'
-import { opened } from './semantics/calls.ts'
+import { opened, openedInvariant } from './semantics/calls.ts'
 import { early, failure, type Go } from './semantics/code.ts'
 import { Compiler } from './semantics/expressions.ts'
 import { claimsOf, type TemporalClaim } from './semantics/formulas.ts'
@@ -88,7 +88,7 @@ export class Specification {
   /** What invariants such as `open \subseteq Clients` say of the elements of variables. */
   #findRanges(): void {
     const look = (formula: Formula): void => {
-      const { body, scope, fresh } = opened(this.#compiler, formula)
+      const { body, scope, fresh } = openedInvariant(this.#compiler, formula)
       if (body.kind === 'and') for (const part of body.parts) look({ body: part, scope, fresh })
       if (body.kind !== 'name' || !['\\in', '\\subseteq'].includes(body.name)) return
       const [element, set] = body.args as [Expression, Expression]
@@ -370,6 +370,11 @@ export class Specification {
       const into = (parts: readonly Expression[], areJoined: boolean): readonly string[] =>
         parts.flatMap((part) => variablesIn({ ...inside, body: part }, areJoined))
       if (body.kind === 'tuple') return into(body.elements, false)
+      if (body.kind === 'record')
+        return into(
+          body.fields.map(([, value]) => value),
+          false,
+        )
       if (body.kind !== 'name') return []
       if (body.name === '\\o') return into(body.args, true)
       // Of sequences that are joined, one can take what another one loses.

@@ -79,6 +79,12 @@ export interface Program {
 
 /** The name under which absence of deadlock is reported. */
 export const deadlockProperty = 'noDeadlock'
+
+export function deadlockText({ tlc }: Program): string {
+  return tlc === null
+    ? 'no action is enabled, but `done` is false'
+    : 'no action is enabled, and the configuration has no CHECK_DEADLOCK FALSE'
+}
 export const deadlockSentence = 'the system stops only where it is done'
 
 /**

@@ -6,7 +6,7 @@ import type { MemoizedFunction } from '../engine/memo.ts'
 import type { Space } from '../engine/space.ts'
 import type { Reduction } from '../engine/symmetry/reduction.ts'
 import type { Combinations } from '../language/combinations.ts'
-import { deadlockProperty, type Program, requireInitial } from '../language/program.ts'
+import { deadlockProperty, deadlockText, type Program, requireInitial } from '../language/program.ts'
 import type { Guarantee, Limit, Progress } from '../result.ts'
 import type { Trace } from '../trace.ts'
 import type { Findings, PathEnd } from './findings.ts'
@@ -88,7 +88,7 @@ export function* findInitial<P>(
 /** Judges a state that has no successor, where the model says in which states it may stop. */
 export function judgeTerminal(search: Search, state: Int32Array, depth: number, place: PathEnd): void {
   if (search.done === null || search.done.ask(state)) return
-  const message = 'no action is enabled, but `done` is false'
+  const message = deadlockText(search.space.machine.program)
   search.findings.add({ property: deadlockProperty, kind: 'deadlock', part: null, message, depth, place })
 }
 

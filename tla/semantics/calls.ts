@@ -1,5 +1,5 @@
 /** Operators with their arguments: built in, defined, recursive, and given as arguments themselves. */
-import { contains, type Expression, type SourcePlace } from '../syntax/tree.ts'
+import { contains, type Expression, namesPart, type SourcePlace } from '../syntax/tree.ts'
 import { isTrue, listed } from '../values/operators.ts'
 import { keyOf, type Operand, type TlaValue } from '../values/value.ts'
 import { combined, constant, failure, located, none, oncePerState, placed } from './code.ts'
@@ -16,6 +16,7 @@ import {
   type Native,
   type Operator,
   type Scope,
+  standingFor,
   unnamed,
 } from './scope.ts'
 
@@ -38,15 +39,37 @@ export function enter(
   return { scope: operator.scope.with(bindings), fresh }
 }
 
-/** The definition behind a name, so that its form can be seen. */
-export function opened(compiler: Compiler, formula: Formula): Formula {
+/** `Inv!2`: a conjunct or disjunct of a definition. */
+export function partOf(whole: Binding, number: number, args: readonly Expression[], caller: Scope, place: SourcePlace): Binding {
+  const body = 'body' in whole && (whole.body.kind === 'and' || whole.body.kind === 'or') ? whole.body.parts[number - 1] : undefined
+  if (body === undefined || !('scope' in whole))
+    throw failure(place, `there is no part ${number} of a list here; give it a name of its own`)
+  const parameters = whole.kind === 'operator' ? whole.parameters : []
+  if (args.length !== parameters.length) throw failure(place, `this takes ${parameters.length} arguments, not ${args.length}`)
+  return {
+    kind: 'expression',
+    body,
+    scope: whole.scope.with(parameters.map(({ name }, i) => [name, standingFor(args[i] as Expression, caller)])),
+  }
+}
+
+/**
+ * The definition behind a name, so that its form can be seen.
+ * @param stopsAt names that stay closed
+ */
+export function opened(compiler: Compiler, formula: Formula, stopsAt?: (name: string) => boolean): Formula {
   const { body, scope, fresh } = formula
-  if (body.kind !== 'name' || standsForItself.has(body.name)) return formula
+  if (body.kind !== 'name' || standsForItself.has(body.name) || stopsAt?.(body.name)) return formula
   const { binding } = compiler.resolve(body, scope)
-  if (binding.kind === 'expression') return opened(compiler, { body: binding.body, scope: binding.scope, fresh })
+  if (binding.kind === 'expression') return opened(compiler, { body: binding.body, scope: binding.scope, fresh }, stopsAt)
   if (binding.kind !== 'operator' || binding.isRecursive) return formula
   const inner = enter(compiler, binding, body.args, scope, body.place)
-  return opened(compiler, { body: binding.body, scope: inner.scope, fresh: [...fresh, ...inner.fresh] })
+  return opened(compiler, { body: binding.body, scope: inner.scope, fresh: [...fresh, ...inner.fresh] }, stopsAt)
+}
+
+/** The same for an invariant. Its form decides how traces are stored, and stored ones have `Inv!1` as a whole. */
+export function openedInvariant(compiler: Compiler, formula: Formula): Formula {
+  return opened(compiler, formula, namesPart)
 }
 
 /** Temporal operators, which no module defines. */

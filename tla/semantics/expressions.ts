@@ -1,11 +1,11 @@
 /** Expressions as functions. Constant parts run once, and arguments of operators when they are first used. */
 import { getOrMake } from '../../core/get-or-make.ts'
 import { nearest } from '../../core/names.ts'
-import type { Definition, Expression, SourcePlace } from '../syntax/tree.ts'
+import { type Definition, type Expression, namesPart, type SourcePlace } from '../syntax/tree.ts'
 import { elementsOf, equal, functionsFrom, isTrue, listed, productOf, recordsOf } from '../values/operators.ts'
 import { functionOn, type Operand, sequence, setInOrder, setOf, TlaProblem, type TlaValue } from '../values/value.ts'
 import { bindingCode, unlistedElements } from './binders.ts'
-import { callNative, callOperator, enter, standsForItself, withOwnLocals } from './calls.ts'
+import { callNative, callOperator, partOf, standsForItself, withOwnLocals } from './calls.ts'
 import { combined, constant, failure, located, none, once, oncePerState, placed, TemporalUse } from './code.ts'
 import { applicationCode, definedFunction, updateOf } from './functions.ts'
 import { afresh, localCode } from './locals.ts'
@@ -24,7 +24,7 @@ import {
   type Mode,
   noInstances,
   type Operator,
-  type Scope,
+  Scope,
 } from './scope.ts'
 import { composition, unionOf } from './standard.ts'
 
@@ -159,10 +159,13 @@ export class Compiler {
     given: Scope,
   ): { readonly binding: Binding; readonly scope: Scope } {
     let scope = given
-    for (const step of path) {
+    for (const [i, step] of path.entries()) {
       const binding = this.#lookup(step.name, scope, place)
-      if (binding.kind !== 'instance') throw failure(place, `${step.name} is no instance of a module`)
-      scope = this.#hooks.instance(binding, step.args, given, place)
+      const next = path[i + 1]?.name ?? name
+      if (binding.kind === 'instance') scope = this.#hooks.instance(binding, step.args, given, place)
+      else if (namesPart(next)) scope = new Scope(null, [[next, partOf(binding, Number(next), step.args, given, place)]])
+      else
+        throw failure(place, `${step.name} is no instance of a module, and labels are not supported; give ${next} a definition of its own`)
     }
     const binding = this.#lookup(name, scope, place)
     // Another name for something may take arguments, or be assigned to, like that itself.
@@ -298,16 +301,6 @@ export class Compiler {
         if (mode === 'now') return code
         const ofState = lateLocals(scope)
         return { ...code, run: placed(place, () => this.machine.inNext(() => code.run() === true, ofState)), level: 2 }
-      }
-      case 'part': {
-        const operator = e.of.kind === 'name' ? this.resolve(e.of, scope).binding : null
-        const whole = operator?.kind === 'operator' ? operator.body : null
-        const part = whole?.kind === 'and' || whole?.kind === 'or' ? whole.parts[e.number - 1] : undefined
-        if (e.of.kind !== 'name' || operator?.kind !== 'operator' || part === undefined)
-          throw failure(place, `there is no part ${e.number} of a list here; give it a name of its own`)
-        const from = this.machine.slots
-        const inner = enter(this, operator, e.of.args, scope, place)
-        return withOwnLocals(this, this.code(part, inner.scope, mode), inner.fresh, from)
       }
       case 'lambda':
         throw failure(place, 'LAMBDA stands only where an operator is an argument')

@@ -139,7 +139,7 @@ function alwaysClaims(compiler: Compiler, formula: Formula): TemporalClaim[] {
   if (body.kind === 'name' && body.name === '=>' && from !== undefined && to !== undefined) {
     const then = opened(compiler, at(to))
     // [](P => []P): once true, it stays so.
-    if (then.body.kind === 'always' && isSameName(compiler, at(from), { ...then, body: then.body.body }))
+    if (then.body.kind === 'always' && isSame(compiler, at(from), { ...then, body: then.body.body }))
       return [{ kind: 'steps', ...at({ ...body, args: [from, { place: body.place, kind: 'prime', body: from }] }) }]
     if (then.body.kind === 'eventually')
       return [{ kind: 'leadsTo', from: plain(compiler, at(from)), to: plain(compiler, { ...then, body: then.body.body }) }]
@@ -149,12 +149,17 @@ function alwaysClaims(compiler: Compiler, formula: Formula): TemporalClaim[] {
   throw failure(body.place, 'this formula behind [] is not supported; write []P, [][A]_v, []<>P or [](P => <>Q)')
 }
 
-/** Whether two names without arguments stand for the same: instances can have others by the same name. */
-function isSameName(compiler: Compiler, one: Formula, other: Formula): boolean {
+/** Whether two formulas are written alike in one place, or are names for the same: instances can have others by the same name. */
+function isSame(compiler: Compiler, one: Formula, other: Formula): boolean {
+  if (one.scope === other.scope && shapeOf(one.body) === shapeOf(other.body)) return true
   const [a, b] = [one, other].map(({ body, scope }) =>
     body.kind === 'name' && body.args.length === 0 ? compiler.resolve(body, scope).binding : null,
   )
   return a !== null && a === b
+}
+
+function shapeOf(e: Expression): string {
+  return JSON.stringify(e, (key, value) => (key === 'place' || key === 'end' ? undefined : value))
 }
 
 function plain(compiler: Compiler, formula: Formula): Formula {

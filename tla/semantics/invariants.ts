@@ -5,7 +5,7 @@ import { isIn, listed } from '../values/operators.ts'
 import { type TlaValue, textOf } from '../values/value.ts'
 import { constantBounds, eachOf } from './alternatives.ts'
 import { conditionOf } from './binders.ts'
-import { opened } from './calls.ts'
+import { openedInvariant } from './calls.ts'
 import { early, none, placed } from './code.ts'
 import type { Compiler } from './expressions.ts'
 import type { VariablePart } from './parts.ts'
@@ -38,7 +38,7 @@ export function partsOfInvariant(
     }
   }
   const add = (label: string, given: Formula): void => {
-    const open = opened(compiler, given)
+    const open = openedInvariant(compiler, given)
     const { body, scope, fresh } = open
     if (body.kind === 'and') for (const part of body.parts) add(label, { body: part, scope, fresh })
     else if (body.kind === 'forall') addEach(label, { body, scope, fresh })
@@ -98,7 +98,7 @@ function elementsWithin(
   part: VariablePart,
   set: Formula,
 ): readonly { readonly part: VariablePart; readonly range: Code }[] {
-  const { body, ...inside } = opened(compiler, set)
+  const { body, ...inside } = openedInvariant(compiler, set)
   const code = (e: Expression): Code => compiler.code(e, inside.scope, 'now')
   const into = (one: VariablePart, e: Expression) => elementsWithin(compiler, one, { ...inside, body: e })
   const { domain, parts } = part

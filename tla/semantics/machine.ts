@@ -153,10 +153,17 @@ export class TlaMachine {
     }
   }
 
+  #tooEarly(name: string): string {
+    if (this.store === null) return `${name} is read before it has a value; give it one further up`
+    return this.next.length === 0
+      ? `${name}' stands in a formula about one state; remove the prime, or write [][...]_vars as a PROPERTY`
+      : `${name}' is read before it has a value`
+  }
+
   nextOf(variable: number): TlaValue {
     if (this.after !== null) return this.after.whole(variable)
     const next = this.changeOf(variable)
-    if (next === undefined) throw new NoValueYet(`${this.names[variable]}' is read before it has a value`)
+    if (next === undefined) throw new NoValueYet(this.#tooEarly(this.names[variable] as string))
     if (next === same) return this.now(variable)
     if ('value' in next) return next.value
     if ('added' in next) {

@@ -12,7 +12,7 @@ import { failure } from './code.ts'
 import { libraries } from './graphs.ts'
 import type { TlaMachine } from './machine.ts'
 import { whereDefined } from './replacements.ts'
-import { type Binding, Scope, unnamed } from './scope.ts'
+import { type Binding, Scope, standingFor } from './scope.ts'
 import { builtIn, standard } from './standard.ts'
 
 /** The text of a module and the name of its file; `null`: there is none. */
@@ -258,15 +258,8 @@ export class Modules {
     if (binding.known !== null) return binding.known
     if (args.length !== definition.parameters.length)
       throw failure(place, `${definition.name} takes ${definition.parameters.length} arguments, not ${args.length}`)
-    const outer = scope.with(
-      definition.parameters.map(({ name }, i) => [name, { kind: 'expression', body: args[i] as Expression, scope: caller }]),
-    )
-    const outside = outer.with(
-      definition.substitutions.map(([name, body]) => [
-        name,
-        body.kind === 'lambda' ? unnamed(body, outer) : { kind: 'expression', body, scope: outer },
-      ]),
-    )
+    const outer = scope.with(definition.parameters.map(({ name }, i) => [name, standingFor(args[i] as Expression, caller)]))
+    const outside = outer.with(definition.substitutions.map(([name, body]) => [name, standingFor(body, outer)]))
     const module = this.#module(definition.module, definition.place)
     const around = module !== null && this.#nested.has(module) ? scope : this.#base
     const inner = new Scope(around, [], [...scope.instances, Symbol(definition.module)])

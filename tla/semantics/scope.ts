@@ -108,6 +108,11 @@ export function unnamed({ parameters, body }: Extract<Expression, { kind: 'lambd
   return { kind: 'operator', name: 'LAMBDA', parameters, body, text: 'LAMBDA', scope, isRecursive: false, known: new Map() }
 }
 
+/** A name for an expression or LAMBDA, which is evaluated wherever the name is used. */
+export function standingFor(body: Expression, scope: Scope): Binding {
+  return body.kind === 'lambda' ? unnamed(body, scope) : { kind: 'expression', body, scope }
+}
+
 export class Scope {
   readonly instances: Instances
   readonly #outer: Scope | null

@@ -293,7 +293,7 @@ export abstract class ExpressionParser extends Cursor {
   }
 
   /**
-   * A name with its arguments, after the instances that it is in: `Inner(x)!Next(y)`.
+   * A name with its arguments, after the instances that it is in: `Inner(x)!Next(y)`. A number is a name for a part: `Inv!2`.
    * @param takesArguments whether what stands in parentheses behind it belongs to it, unlike in `WF_vars(Next)`
    */
   #named(place: SourcePlace, first: string, takesArguments = true): Expression {
@@ -305,19 +305,14 @@ export abstract class ExpressionParser extends Cursor {
     if (this.skip('::')) return this.expression()
     // The formula of a theorem by its name, which is all there is to it.
     if (this.is('!') && this.peek(1).text === ':') this.at += 2
-    while (this.is('!') && (this.peek(1).kind === 'word' || infix.has(this.peek(1).text))) {
+    while (this.is('!') && (['word', 'number'].includes(this.peek(1).kind) || infix.has(this.peek(1).text))) {
       path.push({ name, args })
       this.at++
       name = this.token.text
       this.at++
       args = argumentsHere()
     }
-    let found: Expression = { place, kind: 'name', name, args, path }
-    while (this.is('!') && this.peek(1).kind === 'number') {
-      this.at += 2
-      found = { place, kind: 'part', of: found, number: Number(this.peek(-1).text) }
-    }
-    return found
+    return { place, kind: 'name', name, args, path }
   }
 
   #arguments(): readonly Expression[] {

@@ -31,10 +31,8 @@ export interface ExceptUpdate {
 /** `end`: its last character; absent where nobody wrote it so. */
 export type Expression = { readonly place: SourcePlace; readonly end?: Pick<SourcePlace, 'line' | 'column'> } & (
   | { readonly kind: 'literal'; readonly value: number | string | boolean }
-  /** `path` holds the instances before it, as in `Inner!Next`. */
+  /** `path` holds the instances before it, as in `Inner!Next`, or the definition of which it is a part, as in `Inv!2`. */
   | { readonly kind: 'name'; readonly name: string; readonly args: readonly Expression[]; readonly path: readonly SelectorStep[] }
-  /** `Inv!2`, a part of a conjunction or disjunction. */
-  | { readonly kind: 'part'; readonly of: Expression; readonly number: number }
   | { readonly kind: 'lambda'; readonly parameters: readonly Parameter[]; readonly body: Expression }
   | { readonly kind: 'and' | 'or'; readonly parts: readonly Expression[] }
   | { readonly kind: 'if'; readonly test: Expression; readonly then: Expression; readonly else: Expression }
@@ -107,6 +105,11 @@ export function contains(whole: Expression, isSo: (part: Expression) => boolean)
   const has = (node: unknown): boolean =>
     typeof node === 'object' && node !== null && (('kind' in node && isSo(node as Expression)) || Object.values(node).some(has))
   return has(whole)
+}
+
+/** As `2` does in `Inv!2`. */
+export function namesPart(name: string): boolean {
+  return /^\d+$/.test(name)
 }
 
 /** A name by itself: without arguments, and of no instance. */
