@@ -1,6 +1,7 @@
 /**
  * Threads that take part in a search, see `assembly/together.ts`. They know only what the compiled loop has in its memory, and nothing of the model.
  */
+import { availableParallelism } from 'node:os'
 import { Worker } from 'node:worker_threads'
 import { clamp } from '../../../core/collections.ts'
 import { invariant } from '../../../core/invariant.ts'
@@ -15,8 +16,13 @@ const workersMax = 64
 const bytesPerWorker = 2 ** 27
 /** For more bytes of parts than these, there is no room in the place of a round. */
 const partsMax = 2 ** 16
-/** How often a thread looks for work before it sleeps: for about as long as a round takes, and as waking it would. */
+/** How often a thread looks for work before it looks at the clock: for about as long as a round takes. */
 const looks = 2000
+/**
+ * For how many milliseconds a thread goes on looking before it sleeps, if each has a core. A virtual core that sleeps may take milliseconds to come back.
+ * By then the others have run out of places and sleep, too, and so on in turn.
+ */
+const awakeMs = 20
 /** States that would have to move in more steps than these are moved by one thread. */
 const movesMax = 16
 
@@ -43,16 +49,17 @@ const questions: EngineQuestions = {
 
 /** Plain text, so that it runs wherever the package was bundled into. */
 const script = `
-const { module, memory, names, variables } = require('node:worker_threads').workerData
+const { module, memory, names, variables, awake } = require('node:worker_threads').workerData
 const questions = Object.fromEntries(names.map((name) => [name, () => 0]))
 const { exports } = new WebAssembly.Instance(module, { env: { memory }, questions })
 for (const [name, value] of Object.entries(variables)) exports[name].value = value
 const words = new Int32Array(memory.buffer)
 const bell = exports.OTHERS_BELL.value / 4
 try {
-  for (let idle = 0; ; idle++) {
+  for (let idle = 0, since = 0; ; idle++) {
     if (exports.work()) idle = 0
-    if (idle < ${looks}) continue
+    if (idle === ${looks}) since = performance.now()
+    if (idle < ${looks} || performance.now() - since < awake) continue
     const rung = Atomics.load(words, bell)
     Atomics.add(words, bell + 1, 1)
     if (!exports.work()) Atomics.wait(words, bell, rung)
@@ -85,7 +92,8 @@ export class Helpers implements IndexWork {
   readonly #start: (thread: number) => Worker
   #canStart = true
   #roundStates = tuning.roundStates
-  /** For how many milliseconds this thread has slept. */
+  readonly #awake: number
+  /** For how many milliseconds this thread has had nothing to do. */
   #waited = 0
 
   /** @param workers how many threads there may be, this one among them */
@@ -94,6 +102,7 @@ export class Helpers implements IndexWork {
     const module = moduleFor(states.layout.words, 'shared') as object
     const common = { rounds: places.rounds, placesEach: placesEach(workers), team: ++teams }
     this.#states = states
+    this.#awake = workers <= availableParallelism() ? awakeMs : 0
     this.#places = places
     this.#module = states.module as SharedExports
     this.#own = instantiate(module, memory, questions) as SharedExports
@@ -103,7 +112,7 @@ export class Helpers implements IndexWork {
     }
     invariant(this.#module.PLACE.value === placeBytes, 'the memory has places of the right size')
     this.#start = (thread) => {
-      const workerData = { module, memory, names: Object.keys(questions), variables: { ...common, thread } }
+      const workerData = { module, memory, names: Object.keys(questions), variables: { ...common, thread }, awake: this.#awake }
       return new Worker(script, { eval: true, execArgv: [], workerData })
     }
   }
@@ -185,8 +194,8 @@ export class Helpers implements IndexWork {
     this.#finish()
   }
 
-  indexStates(from: number, to: number): void {
-    this.#module.openIndexing(from, to)
+  indexStates(_from: 0, to: number): void {
+    this.#module.openIndexing(to, this.#threads.length + 1)
     this.#finish()
   }
 
@@ -201,23 +210,34 @@ export class Helpers implements IndexWork {
 
   /** Takes steps, and sleeps where there has been none to take for a while. */
   #until(isDone: () => number, step: () => boolean): void {
-    const { words } = this.#states.memory
-    const bell = this.#module.FIRST_BELL.value / 4
+    const goesOn = (): boolean => isDone() !== 0 || step()
     for (let idle = 0; isDone() === 0; idle++) {
       if (step()) idle = 0
       if (idle < looks) continue
       idle = 0
-      const rung = Atomics.load(words, bell)
-      Atomics.add(words, bell + 1, 1)
-      try {
-        if (step() || isDone() !== 0) continue
-        invariant(this.#module.hasFailed() === 0, 'the threads of a search finish their rounds')
-        const started = performance.now()
-        Atomics.wait(words, bell, rung)
-        this.#waited += performance.now() - started
-      } finally {
-        Atomics.sub(words, bell + 1, 1)
-      }
+      this.#waitFor(goesOn)
     }
+  }
+
+  #waitFor(goesOn: () => boolean): void {
+    const started = performance.now()
+    for (let now = started; now - started < this.#awake; now = performance.now()) {
+      if (!goesOn()) continue
+      this.#waited += now - started
+      return
+    }
+    const { words } = this.#states.memory
+    const bell = this.#module.FIRST_BELL.value / 4
+    const rung = Atomics.load(words, bell)
+    Atomics.add(words, bell + 1, 1)
+    try {
+      if (!goesOn()) {
+        invariant(this.#module.hasFailed() === 0, 'the threads of a search finish their rounds')
+        Atomics.wait(words, bell, rung)
+      }
+    } finally {
+      Atomics.sub(words, bell + 1, 1)
+    }
+    this.#waited += performance.now() - started
   }
 }

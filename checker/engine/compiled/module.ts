@@ -39,7 +39,7 @@ export interface EngineQuestions {
 export interface IndexWork {
   move(to: Address, from: Address, bytes: number): void
   clearIndex(from: number, to: number): void
-  indexStates(from: number, to: number): void
+  indexStates(from: 0, to: number): void
 }
 
 export interface Exports extends IndexWork {
@@ -120,7 +120,7 @@ export interface VisitedExports {
 export interface SharedExports extends Exports {
   open(from: number, to: number, each: number, sizeMax: number, room: number, roomMax: number): void
   openClearing(from: number, to: number): void
-  openIndexing(from: number, to: number): void
+  openIndexing(states: number, ranges: number): void
   openMoving(to: Address, from: Address, bytes: number): void
   numberNext(): number
   acceptNext(): number

@@ -8,7 +8,7 @@ import { HashTable } from './hash-table.ts'
 import type { CompiledMemory } from './memory.ts'
 
 /** Words of a field in memory, see `FIELD` in `assembly/maps.ts`. */
-const fieldWords = 6
+const fieldWords = 5
 const keyWords = 4
 /** One bit of each word stays free, so that no part of a key is all ones. */
 const keyBits = 31
@@ -24,9 +24,8 @@ interface Field {
   /** The word of the key, and the place in it. */
   word: number
   shift: number
-  /** By value of the slot, the number plus 1. */
+  /** Its length, and by value of the slot the number plus 1. */
   table: number
-  length: number
 }
 
 export class PartsMap {
@@ -61,7 +60,7 @@ export class PartsMap {
     for (const probe of reads) {
       if (this.#fields.has(probe)) continue
       const { slot } = this.#probes.partOf(probe)
-      this.#fields.set(probe, { probe, slot, numbers: new Map(), bits: 1, word: 0, shift: 0, table: 0, length: 0 })
+      this.#fields.set(probe, { probe, slot, numbers: new Map(), bits: 1, word: 0, shift: 0, table: 0 })
       isArranged = false
     }
     this.#key.fill(0)
@@ -93,7 +92,7 @@ export class PartsMap {
         used = 0
       }
       // Tables begin anew, too: another thread may still read the old ones, and would take a number with more bits for two parts.
-      Object.assign(field, { word, shift: used, table: 0, length: 0 })
+      Object.assign(field, { word, shift: used, table: this.#memory.take(1) })
       used += field.bits
     }
     this.isOut = word >= keyWords
@@ -108,24 +107,25 @@ export class PartsMap {
     this.#table.begin(Int32Array.from(ends))
   }
 
-  #place({ slot, table, length, word, shift }: Field, address: number): void {
+  #place({ slot, table, word, shift }: Field, address: number): void {
     const { wordOf, shiftOf, maskOf } = this.#layout
     const place = [4 * (wordOf[slot] as number), shiftOf[slot] as number, maskOf[slot] as number]
-    this.#memory.words.set([...place, table, length, 32 * (word % 2) + shift], address >>> 2)
+    this.#memory.words.set([...place, table, 32 * (word % 2) + shift], address >>> 2)
   }
 
   /** Notes the number of a part for a value of its slot. */
   #note(field: Field, value: number, number: number): void {
     const { words } = this.#memory
-    if (value >= field.length) {
+    const from = field.table >>> 2
+    const known = words[from] as number
+    if (value >= known) {
       const length = 2 ** Math.ceil(Math.log2(value + 1))
-      const table = this.#memory.take(length)
-      words.copyWithin(table >>> 2, field.table >>> 2, (field.table >>> 2) + field.length)
-      Object.assign(field, { table, length })
+      field.table = this.#memory.take(1 + length)
+      words.copyWithin(field.table >>> 2, from, from + 1 + known)
+      words[field.table >>> 2] = length
       const place = (this.#table.head[0] as number) + 4 * fieldWords * [...this.#fields.values()].indexOf(field)
-      this.#memory.publish(place + 12, table)
-      this.#memory.publish(place + 16, length)
+      this.#memory.publish(place + 12, field.table)
     }
-    words[(field.table >>> 2) + value] = number + 1
+    words[(field.table >>> 2) + 1 + value] = number + 1
   }
 }

@@ -4,7 +4,7 @@
  */
 import { HASH, HELD, PARENT } from './heads'
 import { fourthOf, isAt, STATE, thirdOf } from './packed'
-import { after, claimCount, entryCount, homeOf, index, indexStates, numberAt, states, tagOf } from './states'
+import { after, claimCount, entryCount, hashAt, homeOf, index, indexStates, keepLoads, numberAt, states, tagOf } from './states'
 
 /** What `claim` gives for a candidate that is not new, and for one that has taken the entry from no other. */
 export const KNOWN: usize = 0
@@ -22,9 +22,14 @@ export function claim(candidate: usize, first: usize): usize {
   const w1 = load<u32>(candidate, 4)
   const w2 = thirdOf(candidate)
   const w3 = fourthOf(candidate)
+  const table = index
+  const numbers = entries + claimCount
   let at = homeOf(hash, entries)
   while (true) {
-    const address = index + 4 * at
+    // An entry with another tag keeps it, so it does not matter how late it is read.
+    for (let other = load<u32>(table + 4 * at); other !== 0 && (other ^ tag) - 1 >= numbers; other = load<u32>(table + 4 * at))
+      at = after(at, entries)
+    const address = table + 4 * at
     const entry = atomic.load<u32>(address)
     const id = (entry ^ tag) - 1
     let rival = EMPTY
@@ -70,6 +75,36 @@ function isCandidate(address: usize, a: u32, b: u32, c: u32, d: u32): bool {
 /** Makes the entry that a candidate holds tell its number, once the state is there. */
 export function confirm(candidate: usize, id: u32): void {
   atomic.store<u32>(load<usize>(candidate, HELD), tagOf(load<u32>(candidate, HASH), entryCount) | (id + 1))
+}
+
+/**
+ * Enters those of the first so many states into an empty index that belong into one of its ranges. Hashing all states once for each range costs less than
+ * fetching entries from the caches of other cores. They may still be pushed into the next range.
+ * @param pairs room for hashes and numbers
+ */
+export function indexRange(count: u32, range: u32, ranges: u32, pairs: usize): void {
+  const table = index
+  const all = states
+  const entries = entryCount
+  const shift = ctz(tagOf(1, entries))
+  let touched: u32 = 0
+  for (let id: u32 = 0; id < count; ) {
+    let end = pairs
+    for (const last = min(count, id + 64 * ranges); id < last; id++) {
+      const hash = hashAt(all + <usize>id * STATE)
+      store<u32>(end, hash)
+      store<u32>(end, id, 4)
+      end += select<usize>(8, 0, homeOf(hash, ranges) === range)
+    }
+    for (let pair = pairs; pair < end; pair += 8) touched ^= load<u32>(table + 4 * homeOf(load<u32>(pair), entries))
+    for (let pair = pairs; pair < end; pair += 8) {
+      const hash = load<u32>(pair)
+      const entry = (hash << shift) | (load<u32>(pair, 4) + 1)
+      let at = homeOf(hash, entries)
+      while (load<u32>(table + 4 * at) !== 0 || atomic.cmpxchg<u32>(table + 4 * at, 0, entry) !== 0) at = after(at, entries)
+    }
+  }
+  keepLoads(touched)
 }
 
 /** Takes back the claim of a candidate, if it is still there. No other thread may be at work. */

@@ -7,8 +7,8 @@ const ENTRY: usize = STATE + 4
 const ENTRIES: usize = STATE + 4
 // A map by parts: a cell with the address of its block, which has where the fields of the key's first half start, where those of the second do, and where
 // they end, the number of entries less one, and the entries, each a key of four words and a value. Of a field: the slot's word, shift and mask, a
-// table from the slot's value to the number of the part's value plus 1, its length, and the place in the key.
-const FIELD: usize = 24
+// table, and the place in the key. A table has its length, and then for each value of the slot the number of the part's value plus 1.
+const FIELD: usize = 20
 
 /** Reads what is written last, and tells that the rest is there. An address needs none of this: what it leads to is read after it anyway. */
 export function published(address: usize): u32 {
@@ -46,9 +46,10 @@ function keyOf(from: usize, to: usize, state: usize): u64 {
   let key: u64 = 0
   for (let field = from; field < to; field += FIELD) {
     const value = (load<u32>(state + load<usize>(field)) >>> load<u32>(field, 4)) & load<u32>(field, 8)
-    const part = value < published(field + 16) ? load<u32>(load<usize>(field, 12) + 4 * <usize>value) : 0
+    const table = load<usize>(field, 12)
+    const part = value < load<u32>(table) ? load<u32>(table + 4 * <usize>value, 4) : 0
     if (part === 0) return u64.MAX_VALUE
-    key |= (<u64>(part - 1)) << (<u64>load<u32>(field, 20))
+    key |= (<u64>(part - 1)) << (<u64>load<u32>(field, 16))
   }
   return key
 }

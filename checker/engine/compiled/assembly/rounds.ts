@@ -10,7 +10,7 @@ import { fourthOf, STATE, thirdOf, writeState } from './packed'
 import { candidates, countLookupsIn, heads, judged, lists, PART, parents, parts, partsEnd, steps, workIn } from './places'
 import { expandInto, isFinding } from './search'
 import { asleep, asleepNext, commuting, markIn, noteSleep, outcomes, passSleep, sleepAt, sleepFrom, sleepIn, wanted } from './sleep'
-import { fetch, states } from './states'
+import { fetch, keepLoads, states } from './states'
 
 export class SharedRound {
   /** Its number, and how far it has come, see `together.ts`. */
@@ -200,13 +200,21 @@ export function storeRound(round: SharedRound): void {
   countAnew()
   sleepIn(place + SLEEP, place + PLACE, place + WANTED, place + MARKS, round.commuting, round.outcomes)
   let id = round.first
+  let touched: u32 = 0
   for (let winner = parents; winner < parents + 4 * <usize>round.won; winner += 4) {
     const at = load<usize>(winner)
     if (load<usize>(at, HELD) === 0) continue
+    touched ^= load<u32>(load<usize>(at, HELD))
     writeState(states + <usize>id * STATE, load<u32>(at), load<u32>(at, 4), thirdOf(at), fourthOf(at))
-    confirm(at, id)
-    store<u32>(parents + 4 * <usize>(id - round.first), load<u32>(at, PARENT))
+    store<usize>(parents + 4 * <usize>(id - round.first), at)
     if (id++ >= sleepFrom) noteSleep(at, parentOf(at, round))
+  }
+  keepLoads(touched)
+  // By themselves, since each waits for all that was written before it, and for its entry to be fetched.
+  for (let winner = parents, one = round.first; one < id; winner += 4, one++) {
+    const at = load<usize>(winner)
+    confirm(at, one)
+    store<u32>(winner, load<u32>(at, PARENT))
   }
   for (let i: u32 = 0; i < round.count; i++) count(headAt(heads, i), round.from + i)
   round.generated = generated

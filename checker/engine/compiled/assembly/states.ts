@@ -21,6 +21,10 @@ export let claimCount: u32 = 0
 /** Without a use, the loads that only fetch could be left out. */
 export let fetched: u32 = 0
 
+export function keepLoads(touched: u32): void {
+  fetched = touched
+}
+
 export function mixed(a: u32, b: u32, c: u32, d: u32): u32 {
   let hash = a * 0x9e3779b1
   hash ^= hash >>> 15
@@ -123,7 +127,7 @@ export function put(state: usize, hash: u32, all: usize, table: usize, entries: 
   return id
 }
 
-function hashAt(state: usize): u32 {
+export function hashAt(state: usize): u32 {
   return mixed(load<u32>(state), load<u32>(state, 4), thirdOf(state), fourthOf(state))
 }
 
@@ -153,7 +157,7 @@ export function clearIndex(from: u32, to: u32): void {
   memory.fill(index + 4 * <usize>from, 0, 4 * <usize>(to - from))
 }
 
-/** Enters some states into the index, which does not have them. Other threads may enter others meanwhile. */
+/** Enters some states into the index, which does not have them. */
 export function indexStates(from: u32, to: u32): void {
   const table = index
   const all = states
@@ -167,18 +171,11 @@ export function indexStates(from: u32, to: u32): void {
     for (; id < end; id++) {
       const hash = hashAt(all + <usize>id * STATE)
       let at = homeOf(hash, entries)
-      while (!occupy(table + 4 * at, (hash << shift) | (id + 1))) at = after(at, entries)
+      while (load<u32>(table + 4 * at) !== 0) at = after(at, entries)
+      store<u32>(table + 4 * at, (hash << shift) | (id + 1))
     }
   }
   fetched = touched
-}
-
-/** Writes an entry if its place is free. */
-function occupy(place: usize, entry: u32): bool {
-  if (load<u32>(place) !== 0) return false
-  if (SHARED) return atomic.cmpxchg<u32>(place, 0, entry) === 0
-  store<u32>(place, entry)
-  return true
 }
 
 /** Makes some states known, which are kept elsewhere. */

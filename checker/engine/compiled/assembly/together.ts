@@ -4,6 +4,7 @@
  * them. There are no locks, and nobody waits for a round of another while it has a free place. The threads also make a larger index together.
  */
 
+import { indexRange } from './claims'
 import { addCounts } from './counts'
 import { heads, parents, scratch, workIn } from './places'
 import {
@@ -23,7 +24,7 @@ import {
   WANTED,
 } from './rounds'
 import { appendSleep, asleep, learnCommuting, passSleep, sleepAt } from './sleep'
-import { clearIndex, indexStates, move, resize, size } from './states'
+import { clearIndex, move, resize, size } from './states'
 import { learn, tell } from './told'
 
 export { PLACE, rounds } from './rounds'
@@ -56,12 +57,12 @@ const AT_HAND_MAX: u32 = 256
 
 class Stretch {
   task: u32 = 0
-  /** Its first round, and its states, entries or bytes: all, and those of one round. */
+  /** Its first round, and its states, entries, ranges or bytes: all, and those of one round. */
   first: u32 = 0
   from: u32 = 0
   to: u32 = 0
   each: u32 = 0
-  /** Where its sleep sets begin, or how far its bytes move. */
+  /** Where its sleep sets begin, how many states there are to index, or how far its bytes move. */
   offset: usize = 0
   /** With more states than these, no round is begun. */
   room: u32 = 0
@@ -122,8 +123,8 @@ export function openClearing(from: u32, to: u32): void {
   begin(CLEARING, from, to, 2 ** 16, 0)
 }
 
-export function openIndexing(from: u32, to: u32): void {
-  begin(INDEXING, from, to, 2 ** 13, 0)
+export function openIndexing(states: u32, ranges: u32): void {
+  begin(INDEXING, 0, ranges, 1, states)
 }
 
 /** For bytes that move to where none of them is. */
@@ -256,7 +257,7 @@ function perform(number: u32, place: usize): void {
   const from = now.from + (number - now.first) * now.each
   const to = from + min(now.to - from, now.each)
   if (now.task === CLEARING) clearIndex(from, to)
-  else if (now.task === INDEXING) indexStates(from, to)
+  else if (now.task === INDEXING) indexRange(<u32>now.offset, from, now.to, place)
   else if (now.task === MOVING) move(<usize>from + now.offset, from, to - from)
   else {
     if (now.first !== lastStretch) {
