@@ -69,7 +69,11 @@ export function fetch(from: usize, to: usize, step: usize): void {
     return
   }
   const entries = entryCount
-  for (let at = from; at < to; at += step) touched ^= load<u32>(index + 4 * homeOf(load<u32>(at, STATE), entries))
+  for (let at = from; at < to; at += step) {
+    const home = index + 4 * homeOf(load<u32>(at, STATE), entries)
+    // Looking for a free entry often leads into the next line of the processor's cache.
+    touched ^= load<u32>(home) ^ load<u32>(home, 40)
+  }
   for (let at = from; at < to; at += step) {
     const hash = load<u32>(at, STATE)
     const entry = load<u32>(index + 4 * homeOf(hash, entries))
