@@ -1,5 +1,4 @@
 /** `counterpoint check`: explores a model and reports. */
-import { availableParallelism, loadavg } from 'node:os'
 import { type Command as Commander, Option } from 'commander'
 import { checkedProgram } from '../checker/check.ts'
 import type { Strategy } from '../checker/index.ts'
@@ -10,6 +9,7 @@ import { UserError } from '../core/errors.ts'
 import { counted, plural } from '../core/text/quantities.ts'
 import { assigned, type Command, collect } from './command.ts'
 import { withConfiguration } from './configuration.ts'
+import { freeCores, usableCores } from './cores.ts'
 import { besideFiles, type OutputFile, requireOutputs, saveText } from './files.ts'
 import { exitStatus, type Io, printingTo } from './io.ts'
 import { type LoadedModel, loadModel } from './load-model.ts'
@@ -200,7 +200,7 @@ async function runners({ queue, workers }: Flags, io: Io): Promise<(loaded: Load
     throw new UserError('bad-option', '--workers cannot be combined with --queue; give it to counterpoint worker')
   if (queue === undefined) {
     const { threads } = await import('./sweep/threads.ts')
-    return async () => threads(workers ?? availableParallelism())
+    return async () => threads(workers ?? usableCores())
   }
   const { queued } = await import('./sweep/queued-checks.ts')
   return (loaded) => queued(loaded, queue, io)
@@ -239,7 +239,7 @@ async function runCheck(request: CheckRequest, { json = false, html, disk, resum
   // Before the search, as whoever installs the package anew in the meantime must not lose the result.
   const saving = request.out === undefined ? null : await import('./trace-file.ts')
   const pages = html === undefined ? null : await import('../traces/html/index.ts')
-  const { strategy = 'bfs', workers = strategy === 'bfs' && kept === undefined ? freeWorkers() : 1 } = request
+  const { strategy = 'bfs', workers = strategy === 'bfs' && kept === undefined ? freeCores() : 1 } = request
   const { result, minimal } = await search(loaded.model, { ...request, workers, ...(kept && { journal: kept.journal }) }, json, io)
   const { written, failure }: Saved = saving?.saveTraces(result, request.out, io, loaded) ?? { written: [] }
   if (json) io.stdout.write(`${JSON.stringify(result, null, 2)}\n`)
@@ -256,11 +256,6 @@ async function runCheck(request: CheckRequest, { json = false, html, disk, resum
   // A full disk must not cost the result of a long search.
   if (failure !== undefined) throw failure
   return result.limit === 'interrupted' ? exitStatus.interrupted : exitStatus[result.verdict]
-}
-
-/** A core that is busy is no help. */
-function freeWorkers(): number {
-  return Math.max(1, Math.round(availableParallelism() - (loadavg()[0] as number)))
 }
 
 function strategyText({ strategy = 'bfs', seed = 1, walks = 10_000, maxDepth = 100, bugDepth = 3 }: CheckRequest): string {

@@ -1,12 +1,13 @@
 /** `counterpoint worker`: does what waits in a queue, with the models and specifications that it was started with and no others. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { availableParallelism, tmpdir } from 'node:os'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { isModel } from '../checker/language/model.ts'
 import { UserError } from '../core/errors.ts'
 import { visible } from '../core/text/text.ts'
 import { isSpec } from '../properties/spec.ts'
 import type { Command } from './command.ts'
+import { usableCores } from './cores.ts'
 import { exitStatus, type Io } from './io.ts'
 import { loadDefault, loadModel, looksLikeFile } from './load-model.ts'
 import { packageBuild } from './package.ts'
@@ -45,7 +46,7 @@ interface Duty {
   do(job: Job, thread: TaskThread): Promise<readonly [outcome: object, said: string] | null>
 }
 
-async function work(names: readonly string[], { queue, histories, workers = availableParallelism() }: Flags, io: Io): Promise<number> {
+async function work(names: readonly string[], { queue, histories, workers = usableCores() }: Flags, io: Io): Promise<number> {
   const duties: Duty[] = histories === true ? [judging(historyQueue(null), undefined)] : []
   for (const name of names) duties.push(await dutyOf(name, io))
   if (duties.length === 0) throw new UserError('bad-option', 'nothing to check; name a model, or add --histories')

@@ -228,7 +228,8 @@ function propertiesOf(
     for (const [i, claim] of claims.entries()) {
       const count = Object.keys(all).filter((known) => known === name || known.startsWith(`${name}.`)).length
       const property = propertyOf(on, specification, name, claim)
-      const sentence = claims.length === 1 ? property.sentence : `part ${i + 1} of ${claims.length}: ${property.sentence}`
+      const elements = claim.of === undefined ? '' : `, for ${claim.of.join(', ')}`
+      const sentence = claims.length === 1 ? property.sentence : `part ${i + 1} of ${claims.length}${elements}: ${property.sentence}`
       all[count === 0 ? name : `${name}.${count + 1}`] = { ...property, sentence, partOf: name }
     }
   }

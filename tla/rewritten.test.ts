@@ -170,7 +170,9 @@ All == Permutations(S)
 Spec == x = [p \in S |-> 0] /\ [][\E p \in S : (\A q \in S : x[q] = 0) /\ x' = [x EXCEPT ![p] = 1]]_x
 Zero == \A p \in S : [](x[p] = 0)`
   const model = specification(body, 'CONSTANT S = {a, b} SPECIFICATION Spec SYMMETRY All PROPERTY Zero')
-  expect(check(model, { properties: ['Zero.2'] })).toMatchObject({ verdict: 'violated', symmetry: null })
+  const result = check(model, { properties: ['Zero.2'] })
+  expect(result).toMatchObject({ verdict: 'violated', symmetry: null })
+  expect(result.properties['Zero.2']?.sentence).toMatch(/^part 2 of 2, for b: /)
 })
 
 it.each([

@@ -7,7 +7,7 @@ import { printed, type StyledText, span, visible, wrap } from '../../core/text/t
 import { showTrace } from '../../traces/drawing/show.ts'
 import type { Printing } from '../io.ts'
 import { elapsed } from '../quantities.ts'
-import { reproduceCommand } from '../reproduce.ts'
+import { commandText, reproduceCommand } from '../reproduce.ts'
 import { verdictMarks, whyText } from '../summary.ts'
 import { type Checked, verdictOf } from './outcome.ts'
 
@@ -45,7 +45,9 @@ export function sweepText(model: Model, checked: readonly Checked[], { width, co
   const source = checked.find((each) => found !== null && foundIn(each).includes(found))
   if (found === null || source === undefined) return printed(lines, colour)
   const drawn = showTrace(model, { ...found.trace, part: found.part }, { width, colour })
-  return `${printed(lines, colour)}\n${drawn}\nreproduce: ${reproduceCommand(source.request)}\n`
+  const { out } = source.request
+  const replay = out === undefined || out === '-' ? '' : `replay: ${commandText('replay', [out], [])}\n`
+  return `${printed(lines, colour)}\n${drawn}\nreproduce: ${reproduceCommand(source.request)}\n${replay}`
 }
 
 function headOf({ outcome }: Checked): StyledText {

@@ -6,8 +6,9 @@ import { early, failure } from './code.ts'
 import type { Compiler } from './expressions.ts'
 import type { Formula, Scope } from './scope.ts'
 
-export type TemporalClaim =
-  /** Of initial states. */
+/** `of`: the elements that quantifiers say it of, as TLA+ writes them. */
+export type TemporalClaim = { readonly of?: readonly string[] } & /** Of initial states. */
+(
   | ({ readonly kind: 'begins' } & Formula)
   | ({ readonly kind: 'always' | 'steps' | 'eventually' | 'stabilizes' } & Formula)
   /** Of states, or of steps that do as well. */
@@ -25,6 +26,7 @@ export type TemporalClaim =
       readonly strength: 'weak' | 'strong'
       readonly steps: Expression
     } & Formula)
+)
 
 /** @throws UserError for a formula that is none of these, or a conjunction of them */
 export function claimsOf(compiler: Compiler, formula: Formula): TemporalClaim[] {
@@ -44,7 +46,8 @@ export function claimsOf(compiler: Compiler, formula: Formula): TemporalClaim[] 
     }
     case 'forall': {
       const bound = constantBounds(compiler, e, scope, true)
-      if (bound !== null) return bound.flatMap(({ inner }) => claimsOf(compiler, { body: e.body, scope: inner, fresh }))
+      if (bound !== null)
+        return bound.flatMap(({ inner, texts }) => saidOf(texts, claimsOf(compiler, { body: e.body, scope: inner, fresh })))
       break
     }
     case 'let': {
@@ -114,6 +117,10 @@ function escaping(compiler: Compiler, from: Formula, to: Formula): Formula | nul
   return plain(compiler, { ...from, body: either })
 }
 
+function saidOf(texts: readonly string[], claims: readonly TemporalClaim[]): TemporalClaim[] {
+  return claims.map((claim) => ({ ...claim, of: [...texts, ...(claim.of ?? [])] }))
+}
+
 function beginning(condition: Formula, claims: readonly TemporalClaim[]): TemporalClaim[] {
   return claims.map((then) => ({ kind: 'from', condition, then }))
 }
@@ -133,7 +140,8 @@ function alwaysClaims(compiler: Compiler, formula: Formula): TemporalClaim[] {
   if (body.kind === 'and') return body.parts.flatMap((part) => alwaysClaims(compiler, at(part)))
   if (body.kind === 'forall') {
     const bound = constantBounds(compiler, body, scope, true)
-    if (bound !== null) return bound.flatMap(({ inner }) => alwaysClaims(compiler, { body: body.body, scope: inner, fresh }))
+    if (bound !== null)
+      return bound.flatMap(({ inner, texts }) => saidOf(texts, alwaysClaims(compiler, { body: body.body, scope: inner, fresh })))
   }
   const [from, to] = body.kind === 'name' ? body.args : []
   if (body.kind === 'name' && body.name === '=>' && from !== undefined && to !== undefined) {
