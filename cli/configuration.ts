@@ -18,6 +18,7 @@ export function withConfiguration(command: Commander, model: 'argument' | 'optio
 
 /** The path of the configuration is relative to the specification. */
 function configured(name: string | undefined, configuration: string): string {
+  if (/\.tla#/i.test(name ?? '')) throw new UserError('bad-option', `${name} names a configuration already; remove --config`)
   if (name === undefined || !/\.tla$/i.test(name))
     throw new UserError('bad-option', '--config is for TLA+ specifications, whose names end in .tla; remove it')
   return `${name}#${relative(dirname(name), configuration)}`

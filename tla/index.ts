@@ -30,11 +30,9 @@ export function loadTla(path: string, options: TlaOptions = {}): Model {
   }
   const text = readText(path)
   const module = parseModule(text, basename(path))
-  if (
-    /--(fair\s+)?algorithm\b/.test(text) &&
-    module.extends.every(({ name }) => moduleBeside(path, name) === null) &&
-    !module.units.some(({ kind }) => kind === 'variables')
-  )
+  const configuration = parseConfiguration(readText(config), basename(config))
+  const mayHaveVariables = module.units.some(({ kind }) => kind === 'variables') || module.extends.some(({ name }) => read(name) !== null)
+  if (/--(fair\s+)?algorithm\b/.test(text) && !mayHaveVariables && (configuration.specification ?? configuration.next) !== null)
     throw new UserError('bad-file', `${path}: its PlusCal algorithm is not translated; run pcal.trans of the TLA+ tools on it`)
-  return modelOf(module, read, parseConfiguration(readText(config), basename(config)), basename(path))
+  return modelOf(module, read, configuration, basename(path))
 }

@@ -214,9 +214,17 @@ describe('what the configuration replaces in a module', () => {
     ['Limmit <- [Counter] Three', 'replaces Limmit in Counter, which has no such definition; did you mean "Limit"?'],
     ['Next <- [Shell] Three', 'replaces Next in Shell, which has no such definition; name the module that defines it'],
     ['Limit <- [Naturals] Three', 'replaces Limit in Naturals, which has no such definition'],
-  ])('must be there: %s', (replaced, message) => {
+    ['Limit <- [Counter] Three Limit = [Base] 2', 'replaces Limit in two ways'],
+  ])('is refused: %s', (replaced, message) => {
     expect(() => run(replaced)).toThrow(message)
   })
+})
+
+it('modules of one name in different files are told apart', () => {
+  const within = (name: string, limit: number): string =>
+    `---- MODULE Inner ----\nLimit == ${limit}\n====\nLOCAL I == INSTANCE Inner\n${name} == I!Limit`
+  const others = { High: within('Most', 5), Low: within('Least', 1) }
+  expect(check(specification(tla`ASSUME Most = 5 /\ Least = 1`, '', others, { Test: ['High', 'Low'] })).verdict).toBe('holds')
 })
 
 it('a recursive operator that is LOCAL hides none of other modules', () => {
@@ -249,6 +257,12 @@ Deep == Steps(1)!1!1`
     const sets = tla`VARIABLE s Init == s = {} Next == s' = s \cup {1} Both == s \subseteq {1} /\ s = {} First == Both!1 Second == Both!2`
     const { violations } = check(specification(sets, 'INIT Init NEXT Next INVARIANTS First Second'))
     expect(violations[0]?.trace.initial).toEqual({ s: '{}' })
+  })
+
+  it('gives a step no argument where it is a guard', () => {
+    const guarded = tla`VARIABLE x Init == x = 0 Ok == (x' > 0 \/ x' = 7) /\ TRUE Next == x' = x + 1 /\ Ok!1 Zero == x = 0`
+    const { violations } = check(specification(guarded, 'INIT Init NEXT Next INVARIANT Zero'))
+    expect(violations[0]?.trace.steps).toMatchObject([{ action: 'Next', args: [] }])
   })
 
   it('has parts itself', () => {

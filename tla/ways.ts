@@ -127,7 +127,7 @@ function wayOf(alternatives: readonly Alternative[], { compiler: { machine }, se
 const beyondAssert = 'nothing is defined beyond it, and a check without --property and --max-violations shows the trace'
 
 const hiddenChoice =
-  'this action chooses among next states behind => or deep in a recursion, which is not supported; choose outside of it, or write IF for =>'
+  'this action chooses among next states behind =>, in a part such as A!1 or deep in a recursion, which is not supported; choose outside of it, or write IF for =>'
 
 /** No text of a value has such a sign. */
 function keyOf(outcome: readonly string[]): string {

@@ -79,12 +79,6 @@ export interface Program {
 
 /** The name under which absence of deadlock is reported. */
 export const deadlockProperty = 'noDeadlock'
-
-export function deadlockText({ tlc }: Program): string {
-  return tlc === null
-    ? 'no action is enabled, but `done` is false'
-    : 'no action is enabled, and the configuration has no CHECK_DEADLOCK FALSE'
-}
 export const deadlockSentence = 'the system stops only where it is done'
 
 /**
@@ -327,4 +321,10 @@ function select(
     if (!known.includes(name)) throw new UserError('unknown-property', `model ${model}: unknown property "${name}"${suggest(name, known)}`)
   }
   return new Map([...all].filter(([name]) => wanted(names, name, all.get(name))))
+}
+
+export function deadlockText({ tlc }: Program): string {
+  return tlc === null
+    ? 'no action is enabled, but `done` is false'
+    : 'no action is enabled, and the configuration has no CHECK_DEADLOCK FALSE'
 }

@@ -1,5 +1,5 @@
 /** Actions as searches: each way to make one true is a next state. */
-import type { Expression } from '../syntax/tree.ts'
+import { type Expression, namesPart } from '../syntax/tree.ts'
 import { elementsOf, equal, isIn, listed } from '../values/operators.ts'
 import type { TlaValue } from '../values/value.ts'
 import { bind, conditionOf } from './binders.ts'
@@ -8,7 +8,7 @@ import { failure, type Go, placed, ReadTooEarly } from './code.ts'
 import type { Compiler } from './expressions.ts'
 import { afresh } from './locals.ts'
 import { same, type TlaMachine } from './machine.ts'
-import { patchOf, variableOf } from './patches.ts'
+import { patchOf, variableBehind } from './patches.ts'
 import { isUnrolling, unrolled } from './recursion.ts'
 import { lateLocals, type Mode, type Operator, type Scope } from './scope.ts'
 import { composition } from './standard.ts'
@@ -168,6 +168,12 @@ export class Actions {
     }
     if (left !== undefined && right !== undefined && e.name === '=>' && e.path.length === 0)
       return this.#implied(e, left, right, scope, mode, then)
+    if (namesPart(e.name)) return this.#uncounted(e, scope, mode, then, () => this.#meant(e, scope, mode, then))
+    return this.#meant(e, scope, mode, then)
+  }
+
+  #meant(e: Extract<Expression, { kind: 'name' }>, scope: Scope, mode: Mode, then: Go): Go {
+    const [left, right] = e.args
     const { binding } = this.#compiler.resolve(e, scope)
     if (binding === composition) return this.#compose(left as Expression, right as Expression, scope, then)
     if (binding.kind === 'operator')
@@ -178,15 +184,22 @@ export class Actions {
     return this.#test(e, scope, mode, then)
   }
 
-  /** Steps of stored traces have no argument for what is chosen behind `=>`, so nothing there is counted. */
   #implied(e: Expression, condition: Expression, action: Expression, scope: Scope, mode: Mode, then: Go): Go {
     if (this.#isPredicate(action, scope, mode)) return this.#test(e, scope, mode, then)
+    return this.#uncounted(e, scope, mode, then, () => {
+      const { run: isSo } = this.#compiler.test(condition, scope, mode)
+      const search = this.search(action, scope, mode, then)
+      return () => (isSo() ? search() : then())
+    })
+  }
+
+  /** Steps of stored traces have no argument for what is chosen behind `=>` or in `Guard!1`, so nothing there is counted. */
+  #uncounted(e: Expression, scope: Scope, mode: Mode, then: Go, searching: () => Go): Go {
     const [{ count }, assigned] = [this.choices, this.#assignments]
-    const { run: isSo } = this.#compiler.test(condition, scope, mode)
-    const search = this.search(action, scope, mode, then)
+    const search = searching()
     this.choices.count = count
     this.#assignments = assigned
-    return testOrSearch(this.#compiler.test(e, scope, mode).run, () => (isSo() ? search() : then()), then)
+    return testOrSearch(this.#compiler.test(e, scope, mode).run, search, then)
   }
 
   #call(operator: Operator, { args, place }: Extract<Expression, { kind: 'name' }>, scope: Scope, mode: Mode, then: Go): Go {
@@ -242,8 +255,8 @@ export class Actions {
 
   /** The variable of `x'`, or of `x` in an initial state. */
   #assigned(e: Expression, scope: Scope, mode: Mode): number | null {
-    if (mode === 'next') return variableOf(this.#compiler, e, scope)
-    if (e.kind === 'prime') return variableOf(this.#compiler, e.body, scope)
+    if (mode === 'next') return variableBehind(this.#compiler, e, scope)
+    if (e.kind === 'prime') return variableBehind(this.#compiler, e.body, scope)
     // An argument may be a variable's next value: Send(m, memory, memory').
     const binding = e.kind === 'name' && e.args.length === 0 && e.path.length === 0 ? scope.get(e.name) : undefined
     return binding?.kind === 'expression' ? this.#assigned(binding.body, binding.scope, mode) : null
@@ -252,7 +265,7 @@ export class Actions {
   #assign(variable: number, e: Expression, scope: Scope, mode: Mode, then: Go): Go {
     const machine = this.#machine
     this.#assignments++
-    if (mode === 'now' && variableOf(this.#compiler, e, scope) === variable) return this.#keep(variable, then)
+    if (mode === 'now' && variableBehind(this.#compiler, e, scope) === variable) return this.#keep(variable, then)
     const isKept = mode === 'now' && variable < machine.names.length
     const patch = isKept ? patchOf(this.#compiler, variable, e, scope) : null
     const { run } = this.#compiler.code(e, scope, mode)
@@ -298,7 +311,7 @@ export class Actions {
   #unchanged(e: Expression, scope: Scope, then: Go): Go {
     if (e.kind === 'tuple') return e.elements.reduceRight<Go>((go, element) => this.#unchanged(element, scope, go), then)
     if (e.kind === 'name') {
-      const variable = variableOf(this.#compiler, e, scope)
+      const variable = variableBehind(this.#compiler, e, scope)
       if (variable !== null) return this.#keep(variable, then)
       const { binding } = this.#compiler.resolve(e, scope)
       if (binding.kind === 'operator' && binding.parameters.length === 0) return this.#unchanged(binding.body, binding.scope, then)

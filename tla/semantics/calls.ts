@@ -40,7 +40,7 @@ export function enter(
 }
 
 /** `Inv!2`: a conjunct or disjunct of a definition. */
-export function partOf(whole: Binding, number: number, args: readonly Expression[], caller: Scope, place: SourcePlace): Binding {
+export function numberedPart(whole: Binding, number: number, args: readonly Expression[], caller: Scope, place: SourcePlace): Binding {
   const body = 'body' in whole && (whole.body.kind === 'and' || whole.body.kind === 'or') ? whole.body.parts[number - 1] : undefined
   if (body === undefined || !('scope' in whole))
     throw failure(place, `there is no part ${number} of a list here; give it a name of its own`)

@@ -5,7 +5,7 @@ import { type Definition, type Expression, namesPart, type SourcePlace } from '.
 import { elementsOf, equal, functionsFrom, isTrue, listed, productOf, recordsOf } from '../values/operators.ts'
 import { functionOn, type Operand, sequence, setInOrder, setOf, TlaProblem, type TlaValue } from '../values/value.ts'
 import { bindingCode, unlistedElements } from './binders.ts'
-import { callNative, callOperator, partOf, standsForItself, withOwnLocals } from './calls.ts'
+import { callNative, callOperator, numberedPart, standsForItself, withOwnLocals } from './calls.ts'
 import { combined, constant, failure, located, none, once, oncePerState, placed, TemporalUse } from './code.ts'
 import { applicationCode, definedFunction, updateOf } from './functions.ts'
 import { afresh, localCode } from './locals.ts'
@@ -163,7 +163,7 @@ export class Compiler {
       const binding = this.#lookup(step.name, scope, place)
       const next = path[i + 1]?.name ?? name
       if (binding.kind === 'instance') scope = this.#hooks.instance(binding, step.args, given, place)
-      else if (namesPart(next)) scope = new Scope(null, [[next, partOf(binding, Number(next), step.args, given, place)]])
+      else if (namesPart(next)) scope = new Scope(null, [[next, numberedPart(binding, Number(next), step.args, given, place)]])
       else
         throw failure(place, `${step.name} is no instance of a module, and labels are not supported; give ${next} a definition of its own`)
     }

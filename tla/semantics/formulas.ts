@@ -7,8 +7,7 @@ import type { Compiler } from './expressions.ts'
 import type { Formula, Scope } from './scope.ts'
 
 /** `of`: the elements that quantifiers say it of, as TLA+ writes them. */
-export type TemporalClaim = { readonly of?: readonly string[] } & /** Of initial states. */
-(
+export type TemporalClaim = { readonly of?: readonly string[] } /** Of initial states. */ & (
   | ({ readonly kind: 'begins' } & Formula)
   | ({ readonly kind: 'always' | 'steps' | 'eventually' | 'stabilizes' } & Formula)
   /** Of states, or of steps that do as well. */
@@ -147,7 +146,7 @@ function alwaysClaims(compiler: Compiler, formula: Formula): TemporalClaim[] {
   if (body.kind === 'name' && body.name === '=>' && from !== undefined && to !== undefined) {
     const then = opened(compiler, at(to))
     // [](P => []P): once true, it stays so.
-    if (then.body.kind === 'always' && isSame(compiler, at(from), { ...then, body: then.body.body }))
+    if (then.body.kind === 'always' && !isTemporal(compiler, from, scope) && isSame(compiler, at(from), { ...then, body: then.body.body }))
       return [{ kind: 'steps', ...at({ ...body, args: [from, { place: body.place, kind: 'prime', body: from }] }) }]
     if (then.body.kind === 'eventually')
       return [{ kind: 'leadsTo', from: plain(compiler, at(from)), to: plain(compiler, { ...then, body: then.body.body }) }]

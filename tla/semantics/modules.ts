@@ -48,7 +48,8 @@ export class Modules {
 
   /** Loads the specification itself, whose constants have the values of the configuration. */
   load(module: Module): void {
-    this.#know(module)
+    this.#parsed.set(module.name, module)
+    this.#addNested(module)
     // The configuration can name what is LOCAL to the specification itself.
     const units = module.units.map((unit) => (unit.kind === 'local' ? unit.definition : unit))
     this.#extended = this.#withExtended(module)
@@ -276,7 +277,7 @@ export class Modules {
   }
 
   #module(name: string, place: SourcePlace): Module | null {
-    const known = this.#parsed.get(name)
+    const known = this.#parsed.get(`${name} in ${place.module}`) ?? this.#parsed.get(name)
     if (known !== undefined) return known
     const file = this.#read(name)
     if (file === null) {
@@ -284,16 +285,19 @@ export class Modules {
       throw failure(place, `module ${name} is not there; put ${name}.tla beside the specification`)
     }
     const module = parseModule(file.text, file.file)
-    this.#know(module, name)
+    this.#parsed.set(name, module)
+    this.#addNested(module)
     return module
   }
 
-  #know(module: Module, name: string = module.name): void {
-    this.#parsed.set(name, module)
-    for (const unit of module.units) {
+  /** Several files may have one of the same name. */
+  #addNested({ units }: Module): void {
+    for (const unit of units) {
       if (unit.kind !== 'module') continue
-      this.#nested.add(unit.module)
-      this.#know(unit.module)
+      const { module, place } = unit
+      this.#nested.add(module)
+      this.#parsed.set(`${module.name} in ${place.module}`, module).set(module.name, module)
+      this.#addNested(module)
     }
   }
 }

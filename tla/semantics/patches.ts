@@ -16,21 +16,21 @@ export function patchOf(compiler: Compiler, variable: number, e: Expression, sco
 }
 
 /** The variable that an expression is another name for. */
-export function variableOf(compiler: Compiler, e: Expression, scope: Scope): number | null {
+export function variableBehind(compiler: Compiler, e: Expression, scope: Scope): number | null {
   if (e.kind !== 'name' || e.args.length > 0 || scope.get(e.path[0]?.name ?? e.name) === undefined) return null
   const { binding } = compiler.resolve(e, scope)
   if (binding.kind === 'expression' && binding.mapped !== undefined)
     return compiler.isFree(binding.mapped)
       ? compiler.mappedVariable(binding, binding.mapped)
-      : variableOf(compiler, binding.body, binding.scope)
+      : variableBehind(compiler, binding.body, binding.scope)
   if (binding.kind === 'late' || (binding.kind === 'operator' && binding.parameters.length === 0 && !binding.isRecursive))
-    return variableOf(compiler, binding.body, binding.scope)
+    return variableBehind(compiler, binding.body, binding.scope)
   return binding.kind === 'variable' ? binding.index : null
 }
 
 /** `[x EXCEPT ![i] = ...]` of a function that is kept element by element needs no other element. */
 function exceptPatch(compiler: Compiler, variable: number, e: Expression, scope: Scope): (() => Patch | null) | null {
-  if (e.kind !== 'except' || variableOf(compiler, e.function, scope) !== variable) return null
+  if (e.kind !== 'except' || variableBehind(compiler, e.function, scope) !== variable) return null
   const { machine } = compiler
   const updates = e.updates.flatMap(inside).map((update) => updateOf(compiler, update, scope, 'now'))
   return () => {
@@ -70,7 +70,7 @@ function elementPatch(compiler: Compiler, variable: number, e: Expression, scope
     isBare(part.argument) &&
     part.argument.name === name &&
     isBare(part.function) &&
-    variableOf(compiler, part.function, inner) === variable
+    variableBehind(compiler, part.function, inner) === variable
   // A patch reads the function, which is not worth it where the rule does not.
   if (!contains(e.body, isElement)) return null
   /** What an element becomes; `null` where it stays. */
@@ -107,8 +107,8 @@ function elementPatch(compiler: Compiler, variable: number, e: Expression, scope
 function setPatch(compiler: Compiler, variable: number, e: Expression, scope: Scope): (() => SetPatch | null) | null {
   if (e.kind !== 'name' || e.path.length > 0 || !['\\cup', '\\'].includes(e.name)) return null
   const [left, right] = e.args as [Expression, Expression]
-  const isLeft = variableOf(compiler, left, scope) === variable
-  if (!isLeft && (e.name === '\\' || variableOf(compiler, right, scope) !== variable)) return null
+  const isLeft = variableBehind(compiler, left, scope) === variable
+  if (!isLeft && (e.name === '\\' || variableBehind(compiler, right, scope) !== variable)) return null
   const { machine } = compiler
   const { run } = compiler.code(isLeft ? right : left, scope, 'now')
   return () => {

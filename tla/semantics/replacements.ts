@@ -1,4 +1,5 @@
 /** `Name <- [Module] Other` in a configuration: the module may have the name from another one, and it is replaced where it is defined. */
+import { isDeepStrictEqual } from 'node:util'
 import { UserError } from '../../core/errors.ts'
 import { nearest } from '../../core/names.ts'
 import type { TlcConfiguration } from '../syntax/configuration.ts'
@@ -11,13 +12,17 @@ type Constants = TlcConfiguration['constants']
 /** A module and all that it extends; none for one that is built in. */
 type Family = (module: string) => readonly Module[]
 
-/** @throws UserError for one that would replace nothing */
+/** @throws UserError for one that would replace nothing, or what another one replaces */
 export function whereDefined(constants: Constants, family: Family): Constants {
-  return constants.flatMap(({ name, value }) =>
+  const all = constants.flatMap(({ name, value }) =>
     value.module === null
       ? [{ name, value }]
       : modulesWith(name, value.module, family(value.module)).map((module) => ({ name, value: { ...value, module } })),
   )
+  for (const { name, value } of all)
+    if (all.some((other) => other.name === name && other.value.module === value.module && !isDeepStrictEqual(other.value, value)))
+      throw new UserError('bad-file', `the configuration replaces ${name} in two ways, in modules that share it; keep one`)
+  return all
 }
 
 /** `null` stands for all. */

@@ -56,7 +56,7 @@ class ModuleParser extends ExpressionParser {
     while (!this.skip('====')) {
       const place = this.place
       if (this.token.kind === 'end') this.fail('==== at the end of the module')
-      if (this.is('----') && this.peek(1).text === 'MODULE') units.push({ kind: 'module', module: this.module() })
+      if (this.is('----') && this.peek(1).text === 'MODULE') units.push({ kind: 'module', module: this.module(), place })
       else if (!this.skip('----')) {
         const more = this.#unit()
         for (const one of more.flatMap(namesOf)) this.once(names, one, place)

@@ -92,7 +92,7 @@ export type Unit =
   | { readonly kind: 'constants'; readonly names: readonly string[] }
   | { readonly kind: 'variables'; readonly names: readonly string[] }
   | { readonly kind: 'assume'; readonly body: Expression }
-  | { readonly kind: 'module'; readonly module: Module }
+  | { readonly kind: 'module'; readonly module: Module; readonly place: SourcePlace }
 
 export interface Module {
   readonly name: string

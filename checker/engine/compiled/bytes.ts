@@ -1,4 +1,4 @@
-/** The search in WebAssembly, for states of so many words. `npm run build` writes it, from the source 90a30b8fde5b3dd5c63a404445638c622df44e786769d9bb074628eb93b18653. */
+/** The search in WebAssembly, for states of so many words. `npm run build` writes it, from the source a0ff6ab6db05aeb419bb513c2f1f17503f4d5c834995fb3b5e24f296a347cfff. */
 
 /** `assembly/search.ts`, for one thread. */
 export const bytes: Readonly<Record<number, string>> = {

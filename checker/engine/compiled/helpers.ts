@@ -195,7 +195,7 @@ export class Helpers implements IndexWork {
   }
 
   indexStates(_from: 0, to: number): void {
-    this.#module.openIndexing(to, this.#threads.length + 1)
+    this.#module.openIndexing(to, Math.min(this.#threads.length + 1, availableParallelism()))
     this.#finish()
   }
 
@@ -208,21 +208,22 @@ export class Helpers implements IndexWork {
     this.#module.shut()
   }
 
-  /** Takes steps, and sleeps where there has been none to take for a while. */
+  /** Takes steps, and waits where there has been none to take for a while. */
   #until(isDone: () => number, step: () => boolean): void {
-    const goesOn = (): boolean => isDone() !== 0 || step()
+    const tryToGoOn = (): boolean => isDone() !== 0 || step()
     for (let idle = 0; isDone() === 0; idle++) {
       if (step()) idle = 0
       if (idle < looks) continue
       idle = 0
-      this.#waitFor(goesOn)
+      this.#waitFor(tryToGoOn)
     }
   }
 
-  #waitFor(goesOn: () => boolean): void {
+  /** Tries to go on for a while, and then sleeps until another thread has done something. */
+  #waitFor(tryToGoOn: () => boolean): void {
     const started = performance.now()
     for (let now = started; now - started < this.#awake; now = performance.now()) {
-      if (!goesOn()) continue
+      if (!tryToGoOn()) continue
       this.#waited += now - started
       return
     }
@@ -231,7 +232,7 @@ export class Helpers implements IndexWork {
     const rung = Atomics.load(words, bell)
     Atomics.add(words, bell + 1, 1)
     try {
-      if (!goesOn()) {
+      if (!tryToGoOn()) {
         invariant(this.#module.hasFailed() === 0, 'the threads of a search finish their rounds')
         Atomics.wait(words, bell, rung)
       }

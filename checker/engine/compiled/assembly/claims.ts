@@ -78,9 +78,9 @@ export function confirm(candidate: usize, id: u32): void {
 }
 
 /**
- * Enters those of the first so many states into an empty index that belong into one of its ranges. Hashing all states once for each range costs less than
- * fetching entries from the caches of other cores. They may still be pushed into the next range.
- * @param pairs room for hashes and numbers
+ * Fills one range of an empty index, while other threads fill the others. Hashing all states once for each range costs less than fetching entries from
+ * the caches of other cores. An entry can be pushed into the next range, so it is written atomically.
+ * @param pairs room for hashes and numbers, 512 bytes for each range
  */
 export function indexRange(count: u32, range: u32, ranges: u32, pairs: usize): void {
   const table = index

@@ -161,7 +161,7 @@ export function clearIndex(from: u32, to: u32): void {
   memory.fill(index + 4 * <usize>from, 0, 4 * <usize>(to - from))
 }
 
-/** Enters some states into the index, which does not have them. */
+/** Enters some states into the index, which does not have them. No other thread may be at work. */
 export function indexStates(from: u32, to: u32): void {
   const table = index
   const all = states
