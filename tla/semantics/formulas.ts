@@ -7,7 +7,10 @@ import type { Compiler } from './expressions.ts'
 import type { Formula, Scope } from './scope.ts'
 
 /** `of`: the elements that quantifiers say it of, as TLA+ writes them. */
-export type TemporalClaim = { readonly of?: readonly string[] } /** Of initial states. */ & (
+export type TemporalClaim = ClaimForm & { readonly of?: readonly string[] }
+
+type ClaimForm =
+  /** Of initial states. */
   | ({ readonly kind: 'begins' } & Formula)
   | ({ readonly kind: 'always' | 'steps' | 'eventually' | 'stabilizes' } & Formula)
   /** Of states, or of steps that do as well. */
@@ -25,7 +28,6 @@ export type TemporalClaim = { readonly of?: readonly string[] } /** Of initial s
       readonly strength: 'weak' | 'strong'
       readonly steps: Expression
     } & Formula)
-)
 
 /** @throws UserError for a formula that is none of these, or a conjunction of them */
 export function claimsOf(compiler: Compiler, formula: Formula): TemporalClaim[] {
