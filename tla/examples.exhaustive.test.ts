@@ -63,7 +63,7 @@ const untried: Readonly<Record<string, string>> = {
     'holds, after 12 minutes; what remains in memory of 4,504,500 initial states would leave the others too little memory',
   'KeyValueStore/MCKVSSafetyLarge': 'TLC takes seven hours',
   'MultiCarElevator/ElevatorSafetyLarge': 'holds, after 10 minutes: 59,007,145 states',
-  'NanoBlockchain/MCNanoLarge': '120 million states, as others have counted with TLC: an hour and three quarters at 20,000 a second',
+  'NanoBlockchain/MCNanoLarge': 'holds, after two hours: 120,130,843 states, as others have counted with TLC',
   'TLC/TestMCReachability': 'every order in which a graph of 50 nodes can be explored; how long TLC takes was not published',
   'dag-consensus/TLCSailfish2': 'a node more than TLCSailfish1; how long TLC takes was not published',
 }
