@@ -44,6 +44,8 @@ export function* explore(model: Model, options: CheckOptions = {}): Generator<Pr
   requireOptions('check', options, checkOptionNames, badOption)
   // What is no model is refused there.
   if (options.symmetry !== undefined || model.spec?.isReduced !== true) return yield* exploreOnce(model, options, null)
+  // A search that is kept cannot begin anew where symmetry turns out to be of no use.
+  if (options.journal !== undefined) return yield* exploreOnce(model, options, 'with --disk, it has to be asked for by --symmetry')
   const started = clock.now()
   let why: string
   try {
@@ -70,7 +72,8 @@ function* exploreOnce(model: Model, options: CheckOptions, unreduced: string | n
     progressOf(search, { generated: 0, frontier: initial.length, depth: 0 }),
   )
   requireBeginnings(search)
-  search.reduction?.requireInitial(initial)
+  // Of some initial states, the others may just not have been found yet.
+  if (limit === null) search.reduction?.requireInitial(initial)
   // A search that lacks initial states is not one to go on with.
   const { journal: _, ...unkept } = search
   const explored = yield* runStrategy(strategy, limit === null ? search : unkept, options)
@@ -85,9 +88,8 @@ function* exploreOnce(model: Model, options: CheckOptions, unreduced: string | n
 }
 
 /** @throws UserError `bad-option` for a search that no journal can keep */
-export function requireKeepable({ alikeBy }: Program, { strategy = 'bfs', symmetry }: CheckOptions): void {
-  if (strategy !== 'bfs' || symmetry === true)
-    throw new UserError('bad-option', 'only a breadth-first search without symmetry can be kept and gone on with')
+export function requireKeepable({ alikeBy }: Program, { strategy = 'bfs' }: CheckOptions): void {
+  if (strategy !== 'bfs') throw new UserError('bad-option', 'only a breadth-first search can be kept and gone on with')
   if (alikeBy !== null)
     throw new UserError(
       'bad-option',

@@ -7,7 +7,7 @@
 import { readFileSync } from 'node:fs'
 import fc from 'fast-check'
 import omit from 'lodash/omit.js'
-import { afterEach, describe, expect, it } from 'vitest'
+import { afterEach, describe, expect, it, vi } from 'vitest'
 import { isUserError } from '../core/errors.ts'
 import { effort, isThorough } from '../core/testing/effort.ts'
 import { check } from './check.ts'
@@ -15,6 +15,7 @@ import { CompiledStates } from './engine/compiled/compiled-states.ts'
 import { KeptStates } from './engine/compiled/kept-states.ts'
 import { compileSearch, sourceDigest } from './engine/compiled/testing/compile.ts'
 import { tuning } from './engine/compiled/tuning.ts'
+import { dividing } from './engine/groups.ts'
 import { Judge } from './engine/judge.ts'
 import { parting } from './engine/lookup.ts'
 import { Machine } from './engine/machine.ts'
@@ -33,6 +34,7 @@ import { wideModel } from './testing/wide-model.ts'
 
 // What the engine does to large models only, it does to these at once.
 setForFile(parting, { leaves: 1, missesPerReview: 3 })
+setForFile(dividing, { missesPerReview: 2 })
 setForFile(representing, { from: 2, foundByParts: 0, partsPerRead: Infinity })
 
 const usual = { ...tuning }
@@ -53,6 +55,9 @@ const settings = [
   { ...always, from: 20, roundStates: 7, hasSleepSets: true },
   // Sleep sets that are dropped again and again.
   { ...always, roundStates: 7, hasSleepSets: true, sleepBytesMin: 64 },
+  // Verdicts that are remembered group by group.
+  { ...always, roundStates: 7, hasSleepSets: true, judgementsMin: 2 },
+  { ...byOthers, workers: 2, roundStates: 3, hasSleepSets: true, judgementsMin: 2 },
   // States that stay in a journal.
   { ...always, roundStates: 3, hasSleepSets: true, windowStates: 1, isLeft: true },
   // In one memory, and in many.
@@ -242,6 +247,41 @@ it('goes on with the sleep sets of many outcomes where states are packed anew', 
   Object.assign(tuning, inJavaScript)
   expect(withoutCosts(found)).toEqual(withoutCosts(check(late)))
 })
+
+/** No two states agree on all that its properties read. */
+const odometer = defineModel({
+  name: 'odometer',
+  about: 'Wheels that turn by themselves',
+  state: () => ({ wheel: cells(5, 0) }),
+  actions: (on) => ({
+    turn: on.action({
+      each: ids(5),
+      when: (s, i) => s.wheel[i] < 7,
+      then: (s, i) => {
+        s.wheel[i] += 1
+      },
+    }),
+  }),
+  properties: (on) => ({
+    first: on.always('the first wheels are not at 7 and 6', (s) => s.wheel[0] + s.wheel[1] / 10 !== 7.6),
+    middle: on.sometimes('the middle wheel is at its end', (s) => s.wheel[2] === 7),
+    last: on.always('the last wheels are not both at their end', (s) => s.wheel[3] + s.wheel[4] < 14),
+  }),
+})
+
+it.each([always, { ...byOthers, workers: 3 }])(
+  'judges properties group by group where together they read too much: $workers',
+  (setting) => {
+    const run = (set: Setting): unknown => {
+      Object.assign(tuning, usual, set, { judgementsMin: 20 })
+      return withoutCosts(check(odometer, { maxViolations: Number.POSITIVE_INFINITY, workers: set.workers ?? 1 }))
+    }
+    const byGroups = vi.spyOn(Judge.prototype, 'verdictFrom')
+    expect(run(setting)).toEqual(run(inJavaScript))
+    expect(new Set(byGroups.mock.calls.map(([place]) => place)).size).toBeGreaterThan(1)
+    byGroups.mockRestore()
+  },
+)
 
 it('has fewer workers where they would take much of the memory', () => {
   Object.assign(tuning, together)

@@ -56,6 +56,7 @@ const found = ({ distinct, generated, levels, actions, properties, violations }:
 
 it.each([
   ['a search of the whole space', ['two-phase-commit', '--set', 'resourceManagers=7']],
+  ['a search by symmetry', ['two-phase-commit', '--set', 'resourceManagers=8', '--symmetry']],
   ['a counterexample', ['raft', '--bug', 'vote-without-log-check']],
   ['a TLA+ specification, whose values the process has not made itself,', ['Queue.tla']],
 ])('%s is the same after kill -9 at any moment', async (_, argv) => {
@@ -76,7 +77,7 @@ it('another search, a damaged one, and none are refused', async () => {
       check('--disk', 'kept'),
       check('--resume', 'kept', '--set', 'nodes=4'),
       check('--resume', 'kept', '--strategy', 'dfs'),
-      check('--disk', 'new', '--symmetry'),
+      check('--resume', 'kept', '--symmetry'),
       check('--disk', 'no/new'),
       check('--disk', 'eager.mjs'),
     ],
@@ -87,8 +88,8 @@ it('another search, a damaged one, and none are refused', async () => {
     '',
     expect.stringMatching(/^error: --disk kept: there is a search already; go on with it by --resume/),
     expect.stringMatching(/^error: --resume kept: that search has another set of constants, /),
-    expect.stringMatching(/^error: only a breadth-first search without symmetry can be kept/),
-    expect.stringMatching(/^error: only a breadth-first search without symmetry can be kept/),
+    expect.stringMatching(/^error: only a breadth-first search can be kept/),
+    expect.stringMatching(/^error: --resume kept: that search has another use of symmetry; /),
     'error: --disk no/new: folder no not found; create it first\n',
     'error: --disk eager.mjs: not a folder; choose another name\n',
   ])

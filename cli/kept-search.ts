@@ -92,16 +92,18 @@ function identityOf({ instance, loaded, request }: Searched): Kept['of'] {
     'set of bugs': instance.bugs,
     'set of properties': [...instance.properties.keys()],
     fairness: instance.fairness,
+    'use of symmetry': request.symmetry === true,
     'number of violations': request.maxViolations ?? 1,
   }
 }
 
-/** The most bytes that states of three words take, where they stay on the disk and where they do not. */
-const perState = { left: 16, inMemory: 32, onDisk: 20 }
+/** The most bytes that states of three words take, where they stay on the disk, where they do not, and with their forms beside them. */
+const perState = { left: 16, inMemory: 32, withForms: 80, onDisk: 20 }
 
 /** How far memory and disk will reach at least, as far as one can tell before there is any state. */
 function roomText(path: string, { instance, request }: Searched): string {
-  const inMemory = memoryLimit(request) / (canLeaveStates(instance, request.workers) ? perState.left : perState.inMemory)
+  const isLeft = canLeaveStates(instance, request.workers)
+  const inMemory = memoryLimit(request) / (request.symmetry === true ? perState.withForms : isLeft ? perState.left : perState.inMemory)
   const { bavail, bsize } = statfsSync(path)
   const rounded = (states: number): string => counted(Number(states.toPrecision(2)))
   return `room for at least ${rounded(Math.min(inMemory, statesMax))} states in memory, and ${rounded((bavail * bsize) / perState.onDisk)} on the disk`

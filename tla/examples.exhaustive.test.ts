@@ -34,8 +34,6 @@ const refused: Readonly<Record<string, string>> = {
 const open = ['FiniteMonotonic/MCDistributedReplicatedLog', 'FiniteMonotonic/MCReplicatedLog']
 /** TLC may come to a state on a longer path first where several of its workers search, and was one level deeper. */
 const deeper = ['MultiCarElevator/ElevatorSafetySmall', 'Prisoners_Single_Switch/PrisonerLightUnknown', 'ewd840/EWD840']
-/** Exploring all states takes a quarter of the time. */
-const unreduced = ['KeyValueStore/MCKVSSafetyMedium']
 /** Processor seconds of those that take more than ten. */
 const long: Readonly<Record<string, number>> = {
   'Bakery-Boulangerie/MCBakery': 21,
@@ -43,8 +41,7 @@ const long: Readonly<Record<string, number>> = {
   'CoffeeCan/CoffeeCan1000Beans': 111,
   'FiniteMonotonic/MCCRDT': 55,
   'GameOfLife/GameOfLife': 27,
-  'KeyValueStore/MCKVSSafetyMedium': 171,
-  'KeyValueStore/MCKVSSafetySmall': 15,
+  'KeyValueStore/MCKVSSafetyMedium': 91,
   'LeastCircularSubstring/MCLeastCircularSubstringMedium': 43,
   'MultiCarElevator/ElevatorSafetyMedium': 233,
   'NanoBlockchain/MCNanoMedium': 20,
@@ -73,8 +70,7 @@ const isTried = (one: Published): boolean => !(nameOf(one) in untried) && (effor
 
 describe.runIf(examples.length > 0)('published results of', () => {
   it.each(examples.filter(isTried).map((one) => [nameOf(one), one] as const))('%s', async (name, { module, config, ...published }) => {
-    const run = async () =>
-      check(loadTla(join(folder, module), { config: join(folder, config) }), unreduced.includes(name) ? { symmetry: false } : {})
+    const run = async () => check(loadTla(join(folder, module), { config: join(folder, config) }))
     const missing = refused[name]
     if (missing !== undefined) {
       await expect(run).rejects.toThrow(missing)

@@ -33,7 +33,7 @@ export interface StateVerdict {
 }
 
 /** Properties whose verdicts are remembered together. */
-interface Group {
+export interface JudgedGroup {
   readonly parts: readonly Part[]
   readonly known: Lookup
   readonly useful: MemoPolicy
@@ -61,7 +61,7 @@ export class Judge {
   readonly #representatives: Representatives
   #parts: readonly Part[]
   /** Together, they have all parts. */
-  #groups: readonly Group[]
+  #groups: readonly JudgedGroup[]
 
   constructor(machine: Machine, memoize: boolean, properties: Program['properties'] = machine.program.properties) {
     this.#machine = machine
@@ -88,24 +88,29 @@ export class Judge {
     for (const { useful } of this.#groups) useful.lookups += states
   }
 
+  /** Together, they have all properties. There are others whenever they are divided, or a property is retired. */
+  get groups(): readonly JudgedGroup[] {
+    return this.#groups
+  }
+
   judge(state: Int32Array): readonly StateFinding[] {
+    return this.#findings(this.#groups, 0, this.#representatives.of(state), state)
+  }
+
+  /** Judges a state in which the groups before the one at this place find nothing. `reads` are those of that group alone. */
+  verdictFrom(place: number, state: Int32Array): StateVerdict {
     const like = this.#representatives.of(state)
     const groups = this.#groups
-    for (const group of groups) {
-      const leaf = this.#find(group, like)
-      if (leaf >= 0 && isClean(leaf)) continue
-      const { findings } = this.#verdictOf(group, leaf, state)
-      // Findings are told in the order of the properties.
-      if (findings.length > 0) return groups.length === 1 ? findings : this.#evaluate(this.#parts, state).findings
-    }
-    return nothing
+    const group = groups[place] as JudgedGroup
+    const { findings, reads } = this.#verdictOf(group, this.#find(group, like), state)
+    return { findings: this.#findings(groups, findings.length > 0 ? place : place + 1, like, state), reads }
   }
 
   verdict(state: Int32Array): StateVerdict {
     const like = this.#representatives.of(state)
     const groups = this.#groups
-    const ask = (group: Group): StateVerdict => this.#verdictOf(group, this.#find(group, like), state)
-    if (groups.length === 1) return ask(groups[0] as Group)
+    const ask = (group: JudgedGroup): StateVerdict => this.#verdictOf(group, this.#find(group, like), state)
+    if (groups.length === 1) return ask(groups[0] as JudgedGroup)
     const reads: number[] = []
     let isFound = false
     for (const group of groups) {
@@ -127,18 +132,31 @@ export class Judge {
     })
   }
 
-  #group(parts: readonly Part[]): Group {
+  #group(parts: readonly Part[]): JudgedGroup {
     const known = this.#machine.lookup(this.#trie)
     return { parts, known, useful: new MemoPolicy(this.#memoize), together: togetherness(), verdicts: [] }
   }
 
+  /** What some groups find in a state, from this one on. `like` represents it. */
+  #findings(groups: readonly JudgedGroup[], from: number, like: Int32Array, state: Int32Array): readonly StateFinding[] {
+    for (let place = from; place < groups.length; place++) {
+      const group = groups[place] as JudgedGroup
+      const leaf = this.#find(group, like)
+      if (leaf >= 0 && isClean(leaf)) continue
+      const { findings } = this.#verdictOf(group, leaf, state)
+      // Findings are told in the order of the properties.
+      if (findings.length > 0) return groups.length === 1 ? findings : this.#evaluate(this.#parts, state).findings
+    }
+    return nothing
+  }
+
   /** The leaf for a state, or -1. */
-  #find({ known, useful }: Group, state: Int32Array): number {
+  #find({ known, useful }: JudgedGroup, state: Int32Array): number {
     useful.lookups++
     return useful.on ? known.find(state) : -1
   }
 
-  #verdictOf(group: Group, leaf: number, state: Int32Array): StateVerdict {
+  #verdictOf(group: JudgedGroup, leaf: number, state: Int32Array): StateVerdict {
     const { parts, known, useful, verdicts } = group
     if (leaf >= 0) return verdicts[placeOf(leaf)] as StateVerdict
     if (!useful.on) return this.#evaluate(parts, state)
@@ -152,7 +170,7 @@ export class Judge {
   }
 
   /** Remembers properties separately where they read less than all of them do. */
-  #divide(group: Group): void {
+  #divide(group: JudgedGroup): void {
     group.together = togetherness()
     const groups = grouped(group.parts, ({ judgement }) => judgement.slots, false)
     if (groups.length === 1) return

@@ -246,7 +246,7 @@ export class Space {
       if (value > mask) return -1
       next[word] = ((next[word] as number) & ~(mask << shift)) | (value << shift)
     }
-    return at
+    return this.machine.values.fresh && this.table.hasRoom?.() === false ? -1 : at
   }
 
   #put(): number {

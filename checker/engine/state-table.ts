@@ -19,6 +19,10 @@ export interface States {
   readonly bytes: number
   /** Of what is remembered of the model beside the states. */
   readonly memoBytes: number
+  /** For how many states the known ones stand, where that can be more. */
+  readonly represented?: number
+  /** Whether any state with the values that there are by now can be put, where it is not enough that its own fit the layout. */
+  hasRoom?(): boolean
   /** The number of the state with these words; it is new iff `size` has grown. */
   put(words: Int32Array): number
   /** The number of the state with these words, or -1 if it is not known. */

@@ -9,6 +9,7 @@ import { tuning } from '../engine/compiled/tuning.ts'
 import { StateTable } from '../engine/state-table.ts'
 import { GrowthWatch } from '../growth.ts'
 import type { Limit } from '../result.ts'
+import { HeldStates } from './held-states.ts'
 import { canLeaveStates, JournalRecorder } from './journal.ts'
 import { statesExpected } from './outlook.ts'
 import { judgeSteps, judgeTerminal, PerState, ProgressTimer, progressOf, type Search, type SearchRun } from './search.ts'
@@ -49,13 +50,21 @@ export function* bfs(search: Search): SearchRun {
     for (let state = known; state < space.table.size; state++) discover(state, head, depth + 1)
   }
 
-  const mayLeave = journal?.store !== undefined && canLeaveStates(space.machine.program, search.workers)
+  const orbits = search.reduction?.orbits ?? null
+  const workers = orbits === null ? (search.workers ?? 1) : 1
+  // Without its `orbits`, the compiled loop knows nothing of states that are alike.
+  const isCompilable = space.table instanceof StateTable || orbits !== null
+  const mayLeave = isCompilable && journal?.store !== undefined && canLeaveStates(space.machine.program, workers)
+  // The loop knows orbits only as it knows states that are kept elsewhere.
+  const held = orbits !== null && !mayLeave ? new HeldStates() : null
+  const store = held === null ? recorder : new JournalRecorder(search, { saved: null, save: () => {}, store: held }, parents)
   const compile = (): CompiledSearch | null =>
     CompiledSearch.of(
       {
         ...search,
-        ...(mayLeave && { store: recorder }),
-        workers: workersWithin(limits.memoryMax, search.workers ?? 1),
+        ...((mayLeave || held !== null) && { store }),
+        orbits,
+        workers: workersWithin(limits.memoryMax, workers),
         found: (found, state) => findings.states(found, levels.length + 1, { state }),
         discovered: (first, of) => parents.setAll(first, of),
       },
@@ -89,8 +98,7 @@ export function* bfs(search: Search): SearchRun {
       limit = limits.exceeded()
       if (limit !== null) break
     }
-    // The compiled loop knows nothing of states that are alike.
-    let mayCompile = space.table instanceof StateTable && compiled === null
+    let mayCompile = isCompilable && compiled === null
     let done = 1
     for (let head = levelEnd; head < space.table.size && !findings.enough; head += done) {
       const { size } = space.table
@@ -144,7 +152,7 @@ export function* bfs(search: Search): SearchRun {
     earlier,
     guarantee: null,
     parents,
-    parentBytes: parents.bytes,
+    parentBytes: parents.bytes + (held?.bytes ?? 0),
     lassos: [],
   }
 }

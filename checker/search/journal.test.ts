@@ -20,7 +20,6 @@ describe('a search that was ended', () => {
 
   it('is a breadth-first search', () => {
     const [model] = Object.values(pinnedModels)
-    for (const options of [{ strategy: 'dfs' }, { symmetry: true }] as const)
-      expect(() => check(model as Model, { ...options, journal: new KeptSearch() })).toThrow('only a breadth-first search')
+    expect(() => check(model as Model, { strategy: 'dfs', journal: new KeptSearch() })).toThrow('only a breadth-first search')
   })
 })

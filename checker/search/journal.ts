@@ -121,6 +121,7 @@ export class JournalRecorder implements StateStore {
   restore({ checkpoint, states }: NonNullable<Journal['saved']>, leave: () => boolean): void {
     const { space } = this.#search
     const { machine } = space
+    const unread: (readonly [JournalStates, StateLayout])[] = []
     for (const block of states) {
       for (const [family, added] of block.values.entries()) {
         const slot = machine.values.familyOf.indexOf(family)
@@ -131,9 +132,11 @@ export class JournalRecorder implements StateStore {
       this.#blocks.push({ first: this.#states, count: block.parents.length, layout })
       this.#states += block.parents.length
       // Where there is nothing to read them back from, this is the only time.
-      if (this.#journal.store === undefined) this.#load(block, layout)
+      if (this.#journal.store === undefined) unread.push([block, layout])
     }
     this.#values = machine.values.sizes()
+    // Only now: a table of orbits gives numbers to values of its own, which must come after those that were saved.
+    for (const [block, layout] of unread) this.#load(block, layout)
     this.#last = performance.now()
     if (this.#journal.store !== undefined) {
       this.flush()

@@ -45,6 +45,7 @@ export interface Exploration {
   readonly guarantee: Guarantee | null
   /** Parent of each state, -1 for initial ones; `null` where walks recorded their own paths. */
   readonly parents: PerState | null
+  /** With the states that are held beside them. */
   readonly parentBytes: number
   /** Executions that go on for ever and break a property, which walks have come across. */
   readonly lassos: readonly Trace[]

@@ -8,11 +8,12 @@
  * that changes nothing.
  */
 import { invariant } from '../../../core/invariant.ts'
+import { StateLayout } from '../layout.ts'
 import { outside, type Space } from '../space.ts'
 import type { States } from '../state-table.ts'
 import { CompiledStates, LoopStates } from './compiled-states.ts'
 import { Helpers, placesEach } from './helpers.ts'
-import { type KeptOptions, KeptStates, type StateStore } from './kept-states.ts'
+import { type KeptOptions, type KeptOrbits, KeptStates, type StateStore } from './kept-states.ts'
 import { Knowledge, type StateCheck } from './knowledge.ts'
 import { roundBytes } from './memory.ts'
 import type { EngineQuestions } from './module.ts'
@@ -23,6 +24,8 @@ import { tuning } from './tuning.ts'
 export interface CompiledCheck extends StateCheck {
   /** Where the states are to stay instead of in memory, if they are. */
   readonly store?: StateStore
+  /** Needs a store. */
+  readonly orbits: KeptOrbits | null
   /** Is told the parents of new states, which are numbered from `first` on. */
   readonly discovered: (first: number, parents: Int32Array) => void
 }
@@ -78,7 +81,8 @@ export class CompiledSearch {
       helpers: (states: CompiledStates) => (search.#helpers?.isFor(states) ? search.#helpers : null),
       places: check.workers > 1 ? placesEach(check.workers) * check.workers : 0,
     }
-    const states = search.#leave(options) ?? CompiledStates.of(space.table, roomy.words > layout.words ? layout : roomy, options)
+    const indexed = (): States | null => CompiledStates.of(space.table, roomy.words > layout.words ? layout : roomy, options)
+    const states = search.#leave(options) ?? (check.orbits === null ? indexed() : null)
     if (states === null) return null
     space.moveTo(states)
     return search
@@ -86,10 +90,12 @@ export class CompiledSearch {
 
   /** Has the states stay in the store from now on, if there is one for them. */
   #leave(options: Pick<KeptOptions, 'questions' | 'reserve'>): KeptStates | null {
-    const { store, space } = this.#check
+    const { store, space, orbits } = this.#check
     if (store === undefined) return null
+    const { familyOf } = space.machine.values
+    const layout = orbits === null ? space.table.layout : new StateLayout({ familyOf, sizes: () => orbits.images.sizes() })
     store.flush()
-    return KeptStates.of(space.table.layout.tight(), { ...options, store })
+    return KeptStates.of(layout.tight(), { ...options, store, orbits })
   }
 
   /**
@@ -251,8 +257,8 @@ export class CompiledSearch {
       askInside: (state) => known().askInside(state >>> 0),
       askMayEnd: (state) => known().askMayEnd(state >>> 0),
       askCommute: (a, b) => known().askCommute(a, b),
-      askVerdict: (state, id) => {
-        const answer = known().askVerdict(state >>> 0, id >>> 0)
+      askVerdict: (state, id, place) => {
+        const answer = known().askVerdict(state >>> 0, id >>> 0, place)
         if (answer > 0) this.#hasFound = true
         return answer
       },

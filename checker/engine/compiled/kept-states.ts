@@ -1,13 +1,15 @@
 /**
  * The states of a search that are kept elsewhere, such as on a disk. In memory are those that are expanded next, those that were found last, and for each of
- * all states what tells that it is known (`buckets.ts`).
+ * all states what tells that it is known (`buckets.ts`). In a search by symmetry, that is the form of its orbit.
  */
 import type { StateLayout } from '../layout.ts'
 import { type States, StateTable } from '../state-table.ts'
+import type { Images } from '../symmetry/images.ts'
 import { Buckets } from './buckets.ts'
 import { copyStates, LoopStates } from './compiled-states.ts'
+import { ImageTables } from './image-tables.ts'
 import { type CompiledMemory, type KeptPlaces, keptMemory } from './memory.ts'
-import { type EngineQuestions, instantiate, type KeptExports, moduleFor, webAssembly } from './module.ts'
+import { type EngineQuestions, instantiate, type KeptExports, type KeptQuestions, moduleFor, webAssembly } from './module.ts'
 import { tuning } from './tuning.ts'
 
 /** Where the states are. */
@@ -20,8 +22,16 @@ export interface StateStore {
   read(from: number, layout: StateLayout, to: Int32Array): number
 }
 
+/** Where one state is kept for all that are alike by symmetry. */
+export interface KeptOrbits {
+  readonly images: Images
+  /** An empty table that does the same without the loop. */
+  plain(layout: StateLayout): States
+}
+
 export interface KeptOptions {
   readonly store: StateStore
+  readonly orbits: KeptOrbits | null
   readonly questions: EngineQuestions
   readonly reserve: (bytes: number) => void
 }
@@ -61,14 +71,20 @@ export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
     this.#enter()
   }
 
-  /** `null` where states with this layout cannot be told by so few bytes. */
+  /** `null` where states with this layout cannot be told by so few bytes, or have too many images. */
   static of(layout: StateLayout, options: KeptOptions, before: Buckets | null = null): KeptStates | null {
     const module = moduleFor(layout.words, 'kept')
-    if (webAssembly === undefined || module === null || !Buckets.fit(layout)) return null
+    const tables = options.orbits === null ? undefined : ImageTables.of(options.orbits.images, layout)
+    if (webAssembly === undefined || module === null || tables === null || !Buckets.fit(layout)) return null
     try {
-      const memory = keptMemory(webAssembly, layout.words)
+      const memory = keptMemory(webAssembly, layout.words, tables?.bytes ?? 0)
       const buckets = new Buckets(layout, options.reserve, before)
-      const search = instantiate(module, memory.memory, options.questions, buckets.table) as KeptExports
+      const questions: KeptQuestions = {
+        ...options.questions,
+        askImages: (piece, value, row) => tables?.fill(piece, value, memory.words, row),
+      }
+      const search = instantiate(module, memory.memory, questions, buckets.table) as KeptExports
+      tables?.place(search, memory.words, memory.places.images)
       return new KeptStates(layout, memory, search, buckets, options)
     } catch (error) {
       if (error instanceof RangeError) return null
@@ -82,6 +98,14 @@ export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
 
   get anyState(): number {
     return this.memory.places.states
+  }
+
+  get represented(): number {
+    return this.#options.orbits === null ? this.size : this.module.represented.value
+  }
+
+  hasRoom(): boolean {
+    return this.#options.orbits === null || this.layout.fits()
   }
 
   override put(words: Int32Array): number {
@@ -126,8 +150,8 @@ export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
     return wider
   }
 
-  plain(layout: StateLayout = this.layout): StateTable {
-    const table = new StateTable(layout, this.#options.reserve)
+  plain(layout: StateLayout = this.layout): States {
+    const table = this.#options.orbits?.plain(layout) ?? new StateTable(layout, this.#options.reserve)
     copyStates(this, table)
     return table
   }

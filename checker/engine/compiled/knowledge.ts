@@ -10,6 +10,7 @@ import type { Space } from '../space.ts'
 import type { ListPart } from '../successors.ts'
 import type { LoopStates } from './compiled-states.ts'
 import { HashTable } from './hash-table.ts'
+import { KnownVerdicts } from './known-verdicts.ts'
 import { MaskedMap } from './masked-map.ts'
 import { KnownFull } from './memory.ts'
 import type { EngineQuestions } from './module.ts'
@@ -46,8 +47,6 @@ const line = 16
 const countersApart = countersTogether + 2 * line
 /** Words before the counts of actions, see `enabled` in `assembly/counts.ts`. */
 const setWords = 2 * 256
-const judgementsMin = 4096
-const nearlyAll = 0.75
 const [no, yes] = [1, 2]
 
 export class Knowledge implements EngineQuestions {
@@ -68,10 +67,7 @@ export class Knowledge implements EngineQuestions {
   readonly #slotOf: Map<number, number> = new Map()
   readonly #operations: HashTable
   readonly #operation: Int32Array = new Int32Array(2)
-  readonly #judged: PartsMap
-  /** How many states were judged here, and the number of the first of them. */
-  #judgements = 0
-  #firstJudged: number | null = null
+  readonly #judged: KnownVerdicts
   readonly #bounded: PartsMap | null
   /** Where each thread counts the actions that are enabled. */
   readonly #enabled: readonly number[]
@@ -95,8 +91,9 @@ export class Knowledge implements EngineQuestions {
     for (const [number, part] of this.#parts.entries()) this.#place(part, number)
     const operations = memory.take(1)
     this.#operations = new HashTable(memory, operations, 2, new Int32Array(0))
-    this.#judged = new PartsMap(memory, layout, machine.memo.probes)
-    this.#bounded = boundary && new PartsMap(memory, layout, machine.memo.probes)
+    const newMap = (): PartsMap => new PartsMap(memory, layout, machine.memo.probes)
+    this.#judged = new KnownVerdicts(check.judge, memory, newMap)
+    this.#bounded = boundary && newMap()
     const actionWords = Math.ceil(enabled.length / 32)
     const enabledWords = setWords + 32 * actionWords + line
     this.#enabled = Array.from({ length: check.workers }, () => memory.take(enabledWords) + 4 * setWords)
@@ -237,22 +234,12 @@ export class Knowledge implements EngineQuestions {
     return answer
   }
 
-  askVerdict(state: number, id: number): number {
-    const { judge, found } = this.#check
+  askVerdict(state: number, id: number, place: number): number {
     this.#unpack(state)
-    const { findings, reads } = judge.verdict(this.#values)
-    if (findings.length > 0) {
-      found(findings, id)
-      return 1
-    }
-    this.#firstJudged ??= id
-    // Where nearly every state differs in what was looked at, remembering it costs more than it saves.
-    if (++this.#judgements > judgementsMin && this.#judgements > nearlyAll * (id - this.#firstJudged)) return 0
-    this.#answer(() => {
-      this.#judged.set(this.#values, reads, yes)
-      return yes
-    })
-    return 0
+    const findings = this.#judged.ask(place, this.#values, id, (tell) => this.#answer(tell))
+    if (findings.length === 0) return 0
+    this.#check.found(findings, id)
+    return 1
   }
 
   #answer(tell: () => number): number {

@@ -33,6 +33,8 @@ export interface KeptPlaces extends Places {
   /** Those that were found last, and how many. */
   readonly found: number
   readonly foundMax: number
+  /** The tables of a search by symmetry, see `image-tables.ts`. */
+  readonly images: number
 }
 
 export const roundBytes: number = 2 ** 19
@@ -145,16 +147,17 @@ export function memoryFor(api: WebAssemblyApi, wordsPerState: number, states: nu
 const moreStates = 2 ** 17
 
 /** A memory for a search whose states are kept elsewhere. */
-export function keptMemory(api: WebAssemblyApi, wordsPerState: number): CompiledMemory<KeptPlaces> {
+export function keptMemory(api: WebAssemblyApi, wordsPerState: number, imageBytes: number): CompiledMemory<KeptPlaces> {
   const bytesPerState = 4 * wordsPerState
   const placesIn = (bytes: number): KeptPlaces => {
     const states = round + roundBytes
     const found = states + tuning.windowStates * bytesPerState
     const foundMax = tuning.windowStates + moreStates
-    const known = found + foundMax * bytesPerState
+    const images = found + foundMax * bytesPerState
+    const known = images + imageBytes
     // A third of the rest is for what is known of the model, and the others for sleep sets.
     const sleep = known + Math.floor((bytes - known) / 24) * 8
-    return { round, states, found, foundMax, known, knownEnd: sleep, sleep, sleepEnd: bytes }
+    return { round, states, found, foundMax, images, known, knownEnd: sleep, sleep, sleepEnd: bytes }
   }
   return new CompiledMemory(api, { sizes: [tuning.memory.at(-1) as number], placesIn, isShared: false })
 }

@@ -32,7 +32,12 @@ export interface EngineQuestions {
   askInside(state: Address): number
   askMayEnd(state: Address): number
   askCommute(a: number, b: number): number
-  askVerdict(state: Address, id: number): number
+  askVerdict(state: Address, id: number, place: number): number
+}
+
+/** What the module for states that are kept elsewhere asks besides. */
+export interface KeptQuestions extends EngineQuestions {
+  askImages(piece: number, value: number, row: Address): void
 }
 
 /** What makes a larger index. */
@@ -94,6 +99,10 @@ export interface KeptExports extends Exports {
 
   readonly found: Variable
   readonly partCount: Variable
+  readonly pieces: Variable
+  readonly forms: Variable
+  readonly imageCount: Variable
+  readonly represented: Variable
 }
 
 /** What knows those states, see `assembly/visited.ts`. */

@@ -7,6 +7,7 @@ export const tuning: {
   roundsMin: number
   statesPerList: number
   roundStates: number
+  judgementsMin: number
   hasSleepSets: boolean
   sleepBytesMin: number
   isPaced: boolean
@@ -25,6 +26,8 @@ export const tuning: {
   roundsMin: 4,
   /** States of a round: few, so that what it works with stays in the processor's caches. */
   roundStates: 256,
+  /** After so many states whose verdicts the loop did not know, it can be told how well it remembers them. */
+  judgementsMin: 4096,
   hasSleepSets: true,
   /** What sleep sets may take however few the states are. */
   sleepBytesMin: 2 ** 20,

@@ -137,11 +137,13 @@ export class Exchanges {
 }
 
 /** Tests set these lower. */
-export const tuning: { othersMax: number; statesAlone: number } = {
+export const tuning: { othersMax: number; statesAlone: number; imagesMax: number } = {
   /** A state may become so many others: looking at them takes seconds, in which nobody can interrupt the search. */
   othersMax: 100_000,
   /** After so many states, it is known well enough what parts of a model read. */
   statesAlone: 200,
+  /** With more permutations than these, to sort processes in JavaScript is faster than to try them all in the compiled loop. */
+  imagesMax: 144,
 }
 
 /** @throws UserError `bad-option` where one state becomes more others than can be looked at */

@@ -2,9 +2,12 @@
 import { badModel, badOption } from '../../../core/errors.ts'
 import { isLiveness } from '../../language/properties.ts'
 import type { Strategy } from '../../trace.ts'
+import type { KeptOrbits } from '../compiled/kept-states.ts'
 import { FormTable } from '../form-table.ts'
+import type { StateLayout } from '../layout.ts'
 import type { Space } from '../space.ts'
 import { Exchanges } from './exchanges.ts'
+import { Images } from './images.ts'
 import { Orbits } from './orbits.ts'
 import { SymmetryCheck } from './symmetry-check.ts'
 
@@ -13,14 +16,19 @@ export class Reduction {
   readonly #exchanges: Exchanges
   /** `null` where the model is known to be symmetric. */
   readonly #check: SymmetryCheck | null
-  readonly #table: FormTable
+  readonly #reserve: (bytes: number) => void
+  /** What the compiled loop needs; `null` where it cannot be used, which compares nothing and tries all permutations. */
+  readonly orbits: KeptOrbits | null
 
-  private constructor(space: Space, exchanges: Exchanges, table: FormTable) {
+  private constructor(space: Space, exchanges: Exchanges, reserve: (bytes: number) => void) {
     this.#space = space
     this.#exchanges = exchanges
+    this.#reserve = reserve
     this.#check = exchanges.symmetry.isCertain === true ? null : new SymmetryCheck(space.machine, exchanges)
     if (this.#check !== null) space.beyond = []
-    this.#table = table
+    const images = this.#check === null ? Images.of(exchanges, space.machine.values) : null
+    this.orbits = images && { images, plain: (layout) => this.#table(layout) }
+    space.moveTo(this.#table(space.table.layout))
   }
 
   /**
@@ -43,11 +51,7 @@ export class Reduction {
         `symmetry cannot decide ${whole[0]} of model ${model.name}: it is about whole executions, in which single processes are told apart; check the other properties alone, or check without symmetry`,
       )
     }
-    const exchanges = new Exchanges(symmetry(), machine.values)
-    const { layout } = space.table
-    const table = new FormTable(new Orbits(exchanges, machine.values, layout.wider()), layout, reserve)
-    space.moveTo(table)
-    return new Reduction(space, exchanges, table)
+    return new Reduction(space, new Exchanges(symmetry(), machine.values), reserve)
   }
 
   /** What is remembered of the states that explored ones become. */
@@ -57,7 +61,8 @@ export class Reduction {
 
   /** How many states the explored ones stand for. */
   get represented(): number {
-    return this.#table.represented
+    const { represented, size } = this.#space.table
+    return represented ?? size
   }
 
   /** @throws UserError `bad-model` where the model does not start alike for all processes */
@@ -84,5 +89,9 @@ export class Reduction {
   /** The same for the states that the boundary has cut off from the one that was just expanded. */
   checkCut(): void {
     for (const state of this.#space.beyond ?? []) this.#check?.checkCut(state)
+  }
+
+  #table(layout: StateLayout): FormTable {
+    return new FormTable(new Orbits(this.#exchanges, this.#space.machine.values, layout.wider()), layout, this.#reserve)
   }
 }

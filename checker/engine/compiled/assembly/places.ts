@@ -5,6 +5,7 @@ export let partsEnd: usize = 0
 /** How far behind a part its lookups are counted: each thread has a place of its own for this. */
 export let lookups: usize = 24
 export let operations: usize = 0
+/** See `known-verdicts.ts`. */
 export let judged: usize = 0
 /** The known answers of the boundary, or 0 if there is none. */
 export let bounded: usize = 0

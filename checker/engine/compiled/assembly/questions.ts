@@ -6,5 +6,7 @@ export declare function askOperation(operation: u32, value: u32): u32
 export declare function askInside(state: usize): u32
 export declare function askMayEnd(state: usize): u32
 export declare function askCommute(a: u32, b: u32): u32
-/** Tells whether something was found. */
-export declare function askVerdict(state: usize, id: u32): u32
+/** Tells whether something was found. `place` is that of the first group of properties that knows nothing of the state. */
+export declare function askVerdict(state: usize, id: u32, place: u32): u32
+/** Fills a row of `forms.ts`, which is always possible. */
+export declare function askImages(piece: u32, value: u32, row: usize): void

@@ -5,10 +5,9 @@
 import { claim, confirm, EMPTY, KNOWN, withdraw } from './claims'
 import { count, countAnew, cut, edge, generated, terminal } from './counts'
 import { CANDIDATE, Expansion, HELD, headAt, PARENT } from './heads'
-import { findParts } from './maps'
 import { fourthOf, STATE, thirdOf, writeState } from './packed'
-import { candidates, countLookupsIn, heads, judged, lists, PART, parents, parts, partsEnd, steps, workIn } from './places'
-import { expandInto, isFinding } from './search'
+import { candidates, countLookupsIn, heads, lists, PART, parents, parts, partsEnd, steps, workIn } from './places'
+import { expandInto, firstUnjudged, isFinding } from './search'
 import { asleep, asleepNext, commuting, markIn, noteSleep, outcomes, passSleep, sleepAt, sleepFrom, sleepIn, wanted } from './sleep'
 import { fetch, keepLoads, states } from './states'
 
@@ -140,7 +139,7 @@ function claimAll(round: SharedRound, from: usize, to: usize): void {
     if (loser !== EMPTY) atomic.add<u32>(changetype<usize>(roundIn(loser - ((loser - rounds) % PLACE))), 1, offsetof<SharedRound>('lost'))
     store<usize>(winner, candidate)
     winner += 4
-    if (findParts(judged, candidate) !== 0) continue
+    if (firstUnjudged(candidate) < 0) continue
     parentOf(candidate, round).isUnjudged = true
     round.isPlain = false
   }

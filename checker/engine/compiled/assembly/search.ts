@@ -6,6 +6,7 @@
  */
 
 import { count } from './counts'
+import { forms, isBySymmetry } from './forms'
 import { CANDIDATE, EARLIER, Expansion, HASH, headAt, PARENT, TAKEN } from './heads'
 import { applied, find, findParts, published } from './maps'
 import { fourthOf, STATE, thirdOf, writeState } from './packed'
@@ -31,9 +32,10 @@ import {
 } from './places'
 import { askArguments, askInside, askMayEnd, askOperation, askSuccessors, askVerdict } from './questions'
 import { ASLEEP, asleep, commutingSets, noteSleep, sleepAt, sleepFrom, stamps } from './sleep'
-import { entryCount, fetch, found, index, mixed, put, size, states } from './states'
+import { entryCount, fetch, found, index, mixed, noteForm, put, putOrbit, size, states } from './states'
 
 export * from './counts'
+export { forms, imageCount, pieces } from './forms'
 export { CANDIDATE, HEAD } from './heads'
 export * from './places'
 export * from './sleep'
@@ -262,13 +264,19 @@ export function settle(from: u32, expanded: u32, sizeMax: u32): u32 {
   const all = KEPT ? found : states
   const table = index
   const entries = entryCount
-  fetch(candidates, headAt(heads, expanded - 1).candidatesEnd, CANDIDATE)
+  const end = headAt(heads, expanded - 1).candidatesEnd
+  // How far behind each candidate its form is.
+  const toForm = isBySymmetry() ? forms - candidates : 0
+  if (toForm !== 0) for (let at = candidates; at < end; at += CANDIDATE) noteForm(at, at + toForm)
+  fetch(candidates + toForm, end + toForm, CANDIDATE)
   for (let i: u32 = 0; i < expanded; i++) {
     const head = headAt(heads, i)
     let isFound = false
     for (let candidate = head.candidates, last = head.candidatesEnd; candidate < last; candidate += CANDIDATE) {
       const id = size
-      if (put(candidate, load<u32>(candidate, HASH), all, table, entries) < id) continue
+      const number =
+        toForm !== 0 ? putOrbit(candidate, candidate + toForm) : put(candidate, load<u32>(candidate, HASH), all, table, entries)
+      if (number < id) continue
       store<u32>(parents + 4 * <usize>(id - before), from + i)
       if (isFinding(candidate, id)) isFound = true
       if (id >= sleepFrom) noteSleep(candidate, head)
@@ -282,5 +290,13 @@ export function settle(from: u32, expanded: u32, sizeMax: u32): u32 {
 
 /** Whether a new state violates a property, or witnesses one. */
 export function isFinding(state: usize, id: u32): bool {
-  return findParts(judged, state) === 0 && askVerdict(state, id) !== 0
+  const place = firstUnjudged(state)
+  return place >= 0 && askVerdict(state, id, place) !== 0
+}
+
+/** The place of the first group of properties of which it is not known that it finds nothing in a state, or -1. */
+export function firstUnjudged(state: usize): i32 {
+  const list = published(judged)
+  for (let at = list; load<usize>(at) !== 0; at += 4) if (findParts(load<usize>(at), state) === 0) return (at - list) >> 2
+  return -1
 }

@@ -1,9 +1,10 @@
 /**
  * The states by number, and an index by hash. The upper bits of a hash tell the place of its entry. An entry is a number plus 1, and above it the lower bits
  * of the hash. Where states are kept elsewhere (`KEPT`), there are only those that are expanded next and those that were found last, and `visited.ts`
- * knows the others.
+ * knows the others; in a search by symmetry, it knows their forms.
  */
 
+import { forms, isBySymmetry, writeForm } from './forms'
 import { fourthOf, isAt, STATE, thirdOf, writeState } from './packed'
 import { enterPart, fetchPart, spread } from './parts'
 
@@ -18,6 +19,8 @@ export let size: u32 = 0
 export let entryCount: u32 = 0
 /** So many numbers after those of states stand for candidates, see `claims.ts`. */
 export let claimCount: u32 = 0
+/** In a search by symmetry, how many states the known ones stand for. */
+export let represented: f64 = 0
 /** Without a use, the loads that only fetch could be left out. */
 export let fetched: u32 = 0
 
@@ -135,8 +138,29 @@ export function hashAt(state: usize): u32 {
   return mixed(load<u32>(state), load<u32>(state, 4), thirdOf(state), fourthOf(state))
 }
 
+/** Writes the form of a state, and behind it its hash and the size of its orbit. */
+export function noteForm(state: usize, form: usize): void {
+  store<u32>(form, writeForm(state, form), STATE + 4)
+  store<u32>(form, hashAt(form), STATE)
+}
+
+/** As `put`, for the first state of each orbit. */
+export function putOrbit(state: usize, form: usize): u32 {
+  if (isEntered(form, load<u32>(form, STATE), true)) return 0
+  represented += load<u32>(form, STATE + 4)
+  writeState(found + <usize>size * STATE, load<u32>(state), load<u32>(state, 4), thirdOf(state), fourthOf(state))
+  return size++
+}
+
+/** The address of what a state is known by, until the next call: the state, or its form. */
+function keyOf(state: usize): usize {
+  if (!isBySymmetry()) return state
+  noteForm(state, forms)
+  return forms
+}
+
 export function add(state: usize): u32 {
-  return put(state, hashAt(state), KEPT ? found : states, index, entryCount)
+  return isBySymmetry() ? putOrbit(state, keyOf(state)) : put(state, hashAt(state), KEPT ? found : states, index, entryCount)
 }
 
 /** Whether a state that is kept elsewhere is known, which it is from now on if `isKept`. */
@@ -146,8 +170,9 @@ function isEntered(state: usize, hash: u32, isKept: bool): bool {
 
 /** The number of the state at an address, or -1. Where states are kept elsewhere, 0 stands for all that are known. */
 export function numberOf(state: usize): i32 {
-  const hash = hashAt(state)
-  if (KEPT) return isEntered(state, hash, false) ? 0 : -1
+  const key = keyOf(state)
+  const hash = hashAt(key)
+  if (KEPT) return isEntered(key, hash, false) ? 0 : -1
   return numberIn(state, hash)
 }
 
@@ -189,8 +214,12 @@ export function enterAll(from: usize, count: u32): u32 {
   const end = from + <usize>count * STATE
   for (let some = from; some < end; ) {
     const next = min(end, some + 64 * STATE)
-    for (let at = some; at < next; at += STATE) touched ^= fetchPart(spread(hashAt(at)))
-    for (; some < next; some += STATE) isEntered(some, hashAt(some), true)
+    for (let at = some; at < next; at += STATE) touched ^= fetchPart(spread(hashAt(keyOf(at))))
+    for (; some < next; some += STATE) {
+      const key = keyOf(some)
+      isEntered(key, hashAt(key), true)
+      if (isBySymmetry()) represented += load<u32>(key, STATE + 4)
+    }
   }
   return touched
 }
