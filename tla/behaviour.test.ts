@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { check, type Model, program, simulation, type Trace } from '../checker/index.ts'
 import { traceItf } from '../traces/document/itf.ts'
 import { replay } from '../traces/document/replay.ts'
+import { selfContained } from '../traces/drawing/drawable.ts'
 import { showTrace } from '../traces/drawing/show.ts'
 import { specification } from './testing/specification.ts'
 
@@ -65,6 +66,23 @@ Never == last = 2 => sent = {}`
     const drawn = showTrace(model, check(model).violations[0]?.trace as Trace)
     expect(drawn.match(/(Send|Take) .*/g)).toEqual(['Send (1)', 'Send (2)', 'Take (2, <<"a", 2>>)'])
     expect(drawn).toMatch(/^finally {4}sent: \{<<"a", 1>>\}$/m)
+  })
+
+  it('shows a function as one where its domain changes, and stores it as the model has it', () => {
+    const body = String.raw`VARIABLES node, done
+Init == node = [up |-> TRUE, log |-> <<1, 2>>] /\ done = FALSE
+Next == \/ node.up /\ node' = [node EXCEPT !.up = FALSE, !.log[1] = 5] /\ UNCHANGED done
+        \/ ~node.up /\ node' = [node EXCEPT !.log = Append(@, 3)] /\ done' = TRUE
+Open == ~done`
+    const model = specification(body, 'INIT Init NEXT Next INVARIANT Open')
+    const trace = check(model).violations[0]?.trace as Trace
+    expect(showTrace(model, trace).match(/[\w.]+: (<<.*?>>|\w+) → (<<.*?>>|\w+)/g)).toEqual([
+      'node.up: TRUE → FALSE',
+      'node.log: <<1, 2>> → <<5, 2>>',
+      'done: FALSE → TRUE',
+      'node.log: <<5, 2>> → <<5, 2, 3>>',
+    ])
+    expect(selfContained(replay(model, trace)).steps[0]?.did?.writes).toEqual({ 'node.log[1]': 5, 'node.up': false })
   })
 
   it('shows what its ALIAS says of each state and the next one', () => {

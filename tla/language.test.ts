@@ -172,7 +172,7 @@ describe('true is', () => {
 
   it('nothing that is false', async () => {
     const model = specification('ASSUME 1 = 2', '')
-    await expect(async () => check(model)).rejects.toThrow(/^state of model Test: Test\.tla:3:8: this assumption is false/)
+    await expect(async () => check(model)).rejects.toThrow(/^model Test: Test\.tla:3:8: this assumption is false/)
   })
 })
 

@@ -50,6 +50,7 @@ export function modelOf(module: Module, read: ReadModule, configuration: TlcConf
       variables: (s) => Object.fromEntries([...at(c).variables(s as Cells)].map(([name, value]) => [name, tlcOf(value)])),
       action: ({ action, args }) => writtenAction(wayAt(at(c).actions.get(action) as readonly Way[], args[0]).written),
       alias: configuration.alias === null ? null : aliasAt(at(c), configuration.alias),
+      joined: (states) => at(c).storage.joined(states as readonly Cells[]),
     }),
     initially: (s, c) => at(c).storage.beginsInAll || at(c).storage.isInitial(s as Cells),
     actions: (on, c) => {

@@ -74,6 +74,15 @@ export interface TlcWords {
   readonly action: (step: StepTaken) => Json
   /** What traces show of each state besides, given the next one. */
   readonly alias: { readonly name: string; readonly of: (now: StateObject, next: StateObject) => string } | null
+  /** The slots that a path with these states is to show as one. */
+  readonly joined?: (states: readonly StateObject[]) => readonly JoinedSlots[]
+}
+
+/** The slots of a function, with its name and its value in each state of a path. */
+export interface JoinedSlots {
+  readonly name: string
+  readonly slots: readonly string[]
+  readonly values: readonly Json[]
 }
 
 /** What tells states apart: those for which every part has the same value, as `Object.is` compares them, count as one. */

@@ -108,7 +108,9 @@ export function program(model: Model, options: ProgramOptions = {}): Program {
     return bugs.includes(name)
   }
   const { spec } = model
-  const layout = blaming(`state of model ${model.name}`, () => requireSlots(requireRecord(spec.state(c, isOn))))
+  // To know the state of a TLA+ specification, all of it has to be read.
+  const where = `${spec.tlc === undefined ? 'state of ' : ''}model ${model.name}`
+  const layout = blaming(where, () => requireSlots(requireRecord(spec.state(c, isOn))))
   const all = new Map(
     Object.entries(blaming(`properties of model ${model.name}`, () => requireRecord(spec.properties(propertyBuilder, c, isOn)))).map(
       ([name, property]) => [name, titled(model.name, name, property)],

@@ -4,6 +4,7 @@ import { FunctionValue, type ListedSet, placeIn, type TlaValue, textOf } from '.
 
 /** A variable, or an element of a function that it is. */
 export interface VariablePart {
+  readonly name: string
   /** The arguments that lead to it. */
   readonly path: readonly TlaValue[]
   /** Of a function that is kept element by element. */
@@ -19,7 +20,7 @@ const slotsMax = 64
 
 /** @param values what the part is in the initial states */
 export function partOf(name: string, values: readonly TlaValue[], path: readonly TlaValue[] = []): VariablePart {
-  const whole: VariablePart = { path, domain: null, parts: [], slots: [name] }
+  const whole: VariablePart = { name, path, domain: null, parts: [], slots: [name] }
   const [first] = values
   if (!(first instanceof FunctionValue)) return whole
   const { domain } = first
@@ -34,14 +35,9 @@ export function partOf(name: string, values: readonly TlaValue[], path: readonly
     ),
   )
   const slots = parts.flatMap((part) => part.slots)
-  if (slots.length <= slotsMax) return { path, domain, parts, slots }
-  const names = elements.map((argument) => `${name}${memberText(argument)}`)
-  return {
-    path,
-    domain,
-    parts: parts.map((part, i) => ({ path: part.path, domain: null, parts: [], slots: [names[i] as string] })),
-    slots: names,
-  }
+  if (slots.length <= slotsMax) return { name, path, domain, parts, slots }
+  const wholes = parts.map((part): VariablePart => ({ ...part, domain: null, parts: [], slots: [part.name] }))
+  return { name, path, domain, parts: wholes, slots: parts.map((part) => part.name) }
 }
 
 function memberText(argument: TlaValue): string {

@@ -1,5 +1,6 @@
 /** Where the variables of a specification are kept in the states of a model: a function element by element, so that a step reads and writes no more than it names. */
 import type { Slot } from '../../checker/index.ts'
+import type { JoinedSlots } from '../../checker/language/model.ts'
 import { anyOf, cell, type KnownSet, type SetDraft, set, setAmong } from '../../checker/language/slots.ts'
 import { badModel } from '../../core/errors.ts'
 import { listed, sizeOf } from '../values/operators.ts'
@@ -109,6 +110,16 @@ export class Storage {
     if (!Array.isArray(held)) return encoded(after(decoded(held)))
     const [whole, ...signs] = held as readonly string[]
     return [storedText(after(decoded(whole as string))), ...signs]
+  }
+
+  /** The outermost functions that are kept element by element, and have another domain in one of these states. */
+  joined(states: readonly Cells[]): readonly JoinedSlots[] {
+    const within = (part: VariablePart): readonly JoinedSlots[] => {
+      const { name, slots, parts } = part
+      if (!states.some((s) => isWhole(s[slots[0] as string] as Stored, part))) return parts.flatMap(within)
+      return [{ name, slots, values: states.map((s) => encoded(this.of(s).part(part) as TlaValue)) }]
+    }
+    return this.#places.flatMap(({ part }) => within(part))
   }
 
   partsOf(variable: number): VariablePart {
@@ -262,10 +273,10 @@ export class StoredState implements VariableStore {
   }
 
   #read(part: VariablePart): TlaValue | null {
-    const { path, domain, parts, slots } = part
+    const { domain, parts, slots } = part
     const stored = this.#ask(this.#storage.read(slots[0] as string)) as Stored
     if (!isWithin(stored, part)) return null
-    if (Array.isArray(stored) && stored.length === path.length + 1) return decoded(stored[0] as string)
+    if (isWhole(stored, part)) return decoded(stored[0] as string)
     if (domain === null) return decoded(stored)
     return functionOn(
       domain,
@@ -356,10 +367,15 @@ function isWithin(stored: Stored, { path }: VariablePart): boolean {
   return !(Array.isArray(stored) && stored.length <= path.length)
 }
 
+/** Whether a function that began element by element is kept whole. */
+function isWhole(stored: Stored, { path }: VariablePart): stored is readonly string[] {
+  return Array.isArray(stored) && stored.length === path.length + 1
+}
+
 function placeOf(name: string, initial: readonly TlaValue[], range: Operand | null): Place {
   const [first] = initial
   // Sets of a model have one value to begin with.
   const isSet = range !== null && first instanceof ListedSet && initial.every((value) => value === first)
   const isAsked = isSet && sizeOf(range) <= knownMax
-  return { name, part: isSet ? { path: [], domain: null, parts: [], slots: [name] } : partOf(name, initial), isSet, isAsked }
+  return { name, part: isSet ? { name, path: [], domain: null, parts: [], slots: [name] } : partOf(name, initial), isSet, isAsked }
 }

@@ -3,6 +3,7 @@ import type { Finding, State } from '../../checker/index.ts'
 import type { StepRecord, TraceDocument } from '../document/format.ts'
 import type { Replay } from '../document/replay.ts'
 import { type ExecutedStep, type Execution, executionOf, writesOf } from './execution.ts'
+import { inTlaNotation } from './tla-notation.ts'
 
 export interface Drawable extends Pick<Replay, 'trace' | 'finding' | 'refused'> {
   readonly execution: Execution
@@ -32,7 +33,8 @@ const statesMax = 20_000_000
 
 /** The trace as a document that can be drawn without its model. */
 export function selfContained(replayed: Replay | Drawable): TraceDocument {
-  const { trace, execution, sentence, isFair } = drawable(replayed)
+  const { trace, execution: shown, sentence, isFair } = drawable(replayed)
+  const execution = shown.stored ?? shown
   const { slots, roles, lanes } = execution
   let size = 0
   const steps = []
@@ -79,5 +81,6 @@ export function storedDrawable(trace: TraceDocument, outdated: string): Drawable
   // The message of a document names the part, too.
   const said = part !== null && message.startsWith(`${part}: `) ? message.slice(part.length + 2) : message
   const finding: Finding | null = kind === 'path' ? null : { property, kind, part, message: said }
-  return { trace, execution: { slots, roles, lanes, states, steps, isTla }, finding, sentence, isFair, outdated }
+  const execution = { slots, roles, lanes, states, steps, isTla }
+  return { trace, execution: isTla ? inTlaNotation(execution, []) : execution, finding, sentence, isFair, outdated }
 }

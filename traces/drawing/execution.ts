@@ -16,10 +16,12 @@ import {
   type Transition,
   UserError,
 } from '../../checker/index.ts'
+import type { JoinedSlots } from '../../checker/language/model.ts'
 import { roleOf } from '../../checker/language/roles.ts'
 import { canonicalKey, sameJson } from '../../core/json.ts'
 import type { Replay } from '../document/replay.ts'
 import { mailboxes } from './mailboxes.ts'
+import { inTlaNotation } from './tla-notation.ts'
 
 export interface ExecutedSlot {
   readonly name: string
@@ -62,6 +64,8 @@ export interface Execution {
   readonly steps: readonly ExecutedStep[]
   /** Whether it is of a TLA+ specification, and is shown in its notation. */
   readonly isTla: boolean
+  /** The same as the model has it, where it is shown in another way. */
+  readonly stored?: Execution
 }
 
 export function executionOf({ program, states, transitions }: Pick<Replay, 'program' | 'states' | 'transitions'>): Execution {
@@ -84,7 +88,8 @@ export function executionOf({ program, states, transitions }: Pick<Replay, 'prog
     }
   })
   const lanes = [...new Set([...program.actions.flatMap((action) => asked.numbersOf(action)), ...boxes])]
-  return { slots, roles: program.roles, lanes, states, steps, isTla: program.tlc !== null }
+  const execution = { slots, roles: program.roles, lanes, states, steps, isTla: program.tlc !== null }
+  return execution.isTla ? inTlaNotation(execution, asked.joinedIn(states)) : execution
 }
 
 /** The arguments of a step as people read them. Those of a TLA+ specification are texts, in a list where an action exists for several. */
@@ -128,7 +133,7 @@ class AskedModel {
   constructor(program: Program, nodes: number) {
     this.#program = program
     this.#nodes = nodes
-    const looks = program.calls !== null || program.actions.some(({ by }) => typeof by === 'function')
+    const looks = program.calls !== null || program.tlc !== null || program.actions.some(({ by }) => typeof by === 'function')
     this.#simulation = looks ? simulation(program) : null
   }
 
@@ -160,6 +165,10 @@ class AskedModel {
     return said.map(({ from, to, message = null, is }): LaneCall => {
       return { from: this.#lane(from, where), to: this.#lane(to, where), message, is: is ?? 'both' }
     })
+  }
+
+  joinedIn(states: readonly State[]): readonly JoinedSlots[] {
+    return this.#program.tlc?.joined?.(states.map((state) => this.#view(state))) ?? []
   }
 
   /** A state as the model's functions see it. */

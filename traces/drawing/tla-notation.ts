@@ -1,0 +1,32 @@
+/**
+ * An execution of a TLA+ specification as its author would write it. Slots hold texts in that notation already, but for truth values, and for a function
+ * with a slot for each element: where its domain changes on a path, it is shown as one.
+ */
+import type { Json } from '../../checker/index.ts'
+import type { JoinedSlots } from '../../checker/language/model.ts'
+import type { ExecutedSlot, Execution } from './execution.ts'
+
+export function inTlaNotation(execution: Execution, joined: readonly JoinedSlots[]): Execution {
+  const shown = execution.slots.flatMap((slot, from): { slot: ExecutedSlot; from: number; values?: readonly Json[] }[] => {
+    const whole = joined.find(({ slots }) => slots.includes(slot.name))
+    if (whole === undefined) return [{ slot, from }]
+    const { name, slots, values } = whole
+    return slots[0] === slot.name ? [{ slot: { name, family: name, index: null, type: null }, from, values }] : []
+  })
+  const placeOf = (slot: number): number => shown.findIndex(({ from }) => from === slot)
+  return {
+    ...execution,
+    slots: shown.map(({ slot }) => slot),
+    states: execution.states.map((state, at) => shown.map(({ from, values }) => written((values?.[at] ?? state[from]) as Json))),
+    steps: execution.steps.map((step) => ({
+      ...step,
+      operations: step.operations.map((one) => ({ ...one, slot: placeOf(one.slot), argument: written(one.argument) })),
+    })),
+    stored: execution,
+  }
+}
+
+function written(value: Json): Json {
+  if (typeof value === 'boolean') return value ? 'TRUE' : 'FALSE'
+  return Array.isArray(value) ? value.map(written) : value
+}
