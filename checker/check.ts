@@ -45,7 +45,7 @@ export function* explore(model: Model, options: CheckOptions = {}): Generator<Pr
   // What is no model is refused there.
   if (options.symmetry !== undefined || model.spec?.isReduced !== true) return yield* exploreOnce(model, options, null)
   // A search that is kept cannot begin anew where symmetry turns out to be of no use.
-  if (options.journal !== undefined) return yield* exploreOnce(model, options, 'with --disk, it has to be asked for by --symmetry')
+  if (options.journal !== undefined) return yield* exploreOnce(model, options, 'with --disk, it is tried only where --symmetry is given')
   const started = clock.now()
   let why: string
   try {

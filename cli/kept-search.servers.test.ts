@@ -89,7 +89,7 @@ it('another search, a damaged one, and none are refused', async () => {
     expect.stringMatching(/^error: --disk kept: there is a search already; go on with it by --resume/),
     expect.stringMatching(/^error: --resume kept: that search has another set of constants, /),
     expect.stringMatching(/^error: only a breadth-first search can be kept/),
-    expect.stringMatching(/^error: --resume kept: that search has another use of symmetry; /),
+    expect.stringMatching(/^error: --resume kept: that search has another use of --symmetry; /),
     'error: --disk no/new: folder no not found; create it first\n',
     'error: --disk eager.mjs: not a folder; choose another name\n',
   ])

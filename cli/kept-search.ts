@@ -92,7 +92,7 @@ function identityOf({ instance, loaded, request }: Searched): Kept['of'] {
     'set of bugs': instance.bugs,
     'set of properties': [...instance.properties.keys()],
     fairness: instance.fairness,
-    'use of symmetry': request.symmetry === true,
+    'use of --symmetry': request.symmetry === true,
     'number of violations': request.maxViolations ?? 1,
   }
 }

@@ -52,17 +52,16 @@ export function* bfs(search: Search): SearchRun {
 
   const orbits = search.reduction?.orbits ?? null
   const workers = orbits === null ? (search.workers ?? 1) : 1
-  // Without its `orbits`, the compiled loop knows nothing of states that are alike.
-  const isCompilable = space.table instanceof StateTable || orbits !== null
-  const mayLeave = isCompilable && journal?.store !== undefined && canLeaveStates(space.machine.program, workers)
-  // The loop knows orbits only as it knows states that are kept elsewhere.
-  const held = orbits !== null && !mayLeave ? new HeldStates() : null
-  const store = held === null ? recorder : new JournalRecorder(search, { saved: null, save: () => {}, store: held }, parents)
+  // The compiled loop knows orbits only as it knows states that are kept elsewhere, and nothing of other states that are alike.
+  const held = orbits !== null && journal === undefined ? new HeldStates() : null
+  const mayLeave = journal?.store !== undefined && canLeaveStates(space.machine.program, workers)
+  const store = mayLeave ? recorder : held && new JournalRecorder(search, { saved: null, save: () => {}, store: held }, parents)
+  const isCompilable = orbits === null ? space.table instanceof StateTable : store !== null
   const compile = (): CompiledSearch | null =>
     CompiledSearch.of(
       {
         ...search,
-        ...((mayLeave || held !== null) && { store }),
+        ...(store && { store }),
         orbits,
         workers: workersWithin(limits.memoryMax, workers),
         found: (found, state) => findings.states(found, levels.length + 1, { state }),
@@ -83,7 +82,7 @@ export function* bfs(search: Search): SearchRun {
 
   if (journal?.saved)
     recorder?.restore(journal.saved, () => {
-      if (mayLeave && recorder.size >= tuning.from) compiled = compile()
+      if (mayLeave && isCompilable && recorder.size >= tuning.from) compiled = compile()
       return space.table.size > 0
     })
   let levelEnd = levels.reduce((sum, states) => sum + states, 0)

@@ -135,9 +135,9 @@ export class CompiledSearch {
   #round(states: LoopStates, from: number, to: number, sizeMax: number): number | null {
     const { module, size } = states
     const expanded = module.expand(from, Math.min(states.reach(from, to), from + tuning.roundStates))
-    if (expanded === 0) return null
-    const done = module.settle(from, expanded, sizeMax)
-    this.#accept(states, size, done)
+    const done = expanded === 0 ? null : module.settle(from, expanded, sizeMax)
+    if (done !== null) this.#accept(states, size, done)
+    states.review(from, done ?? 0)
     return done
   }
 

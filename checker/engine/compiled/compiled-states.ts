@@ -78,6 +78,9 @@ export abstract class LoopStates<P extends Places = Places, E extends Exports = 
     return to
   }
 
+  /** Is told of the states that a round has expanded, while they are at hand. */
+  review(_from: number, _count: number): void {}
+
   #scratch(words: Int32Array): number {
     const { round } = this.memory.places
     this.memory.words.set(words, round >>> 2)

@@ -5,6 +5,7 @@
 import type { StateLayout } from '../layout.ts'
 import { type States, StateTable } from '../state-table.ts'
 import type { Images } from '../symmetry/images.ts'
+import type { SymmetryCheck } from '../symmetry/symmetry-check.ts'
 import { Buckets } from './buckets.ts'
 import { copyStates, LoopStates } from './compiled-states.ts'
 import { ImageTables } from './image-tables.ts'
@@ -25,6 +26,8 @@ export interface StateStore {
 /** Where one state is kept for all that are alike by symmetry. */
 export interface KeptOrbits {
   readonly images: Images
+  /** `null` where the model is known to be symmetric. */
+  readonly check: SymmetryCheck | null
   /** An empty table that does the same without the loop. */
   plain(layout: StateLayout): States
 }
@@ -67,6 +70,8 @@ export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
     this.#buckets = buckets
     module.scratch.value = memory.places.round
     module.size.value = options.store.size
+    module.beyond.value = options.orbits?.check ? memory.places.beyond : 0
+    module.beyondEnd.value = memory.places.images
     this.#place()
     this.#enter()
   }
@@ -184,6 +189,23 @@ export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
       this.module.states.value = this.#baseOf(this.#reach)
     }
     return Math.min(to, this.#reach.to)
+  }
+
+  /** Where a model may not be symmetric, finds that out of the states that a round has just expanded, and of what the boundary has cut off. */
+  override review(from: number, count: number): void {
+    const check = this.#options.orbits?.check
+    if (!check) return
+    const { layout, memory, module } = this
+    const values = new Int32Array(layout.wordOf.length)
+    for (let id = from; id < from + count; id++) {
+      layout.unpack(memory.words, values, this.#reachedAt(id))
+      check.check(values)
+    }
+    for (let at = memory.places.beyond; at < module.beyond.value; at += 4 * layout.words) {
+      layout.unpack(memory.words, values, at >>> 2)
+      check.checkCut(values)
+    }
+    module.beyond.value = memory.places.beyond
   }
 
   #foundAt(id: number): number {

@@ -33,7 +33,8 @@ export interface KeptPlaces extends Places {
   /** Those that were found last, and how many. */
   readonly found: number
   readonly foundMax: number
-  /** The tables of a search by symmetry, see `image-tables.ts`. */
+  /** Of a search by symmetry: the successors of a round that the boundary has cut off, and the tables of `image-tables.ts`. */
+  readonly beyond: number
   readonly images: number
 }
 
@@ -153,11 +154,12 @@ export function keptMemory(api: WebAssemblyApi, wordsPerState: number, imageByte
     const states = round + roundBytes
     const found = states + tuning.windowStates * bytesPerState
     const foundMax = tuning.windowStates + moreStates
-    const images = found + foundMax * bytesPerState
+    const beyond = found + foundMax * bytesPerState
+    const images = beyond + roundBytes
     const known = images + imageBytes
     // A third of the rest is for what is known of the model, and the others for sleep sets.
     const sleep = known + Math.floor((bytes - known) / 24) * 8
-    return { round, states, found, foundMax, images, known, knownEnd: sleep, sleep, sleepEnd: bytes }
+    return { round, states, found, foundMax, beyond, images, known, knownEnd: sleep, sleep, sleepEnd: bytes }
   }
   return new CompiledMemory(api, { sizes: [tuning.memory.at(-1) as number], placesIn, isShared: false })
 }

@@ -103,6 +103,8 @@ export interface KeptExports extends Exports {
   readonly forms: Variable
   readonly imageCount: Variable
   readonly represented: Variable
+  readonly beyond: Variable
+  readonly beyondEnd: Variable
 }
 
 /** What knows those states, see `assembly/visited.ts`. */

@@ -9,8 +9,6 @@ import { afterEach, expect, it, vi } from 'vitest'
 import { effort } from '../../../core/testing/effort.ts'
 import { check } from '../../check.ts'
 import { type CheckResult, cell, cells, defineModel, ids, perId } from '../../index.ts'
-import type { Model } from '../../language/model.ts'
-import { program } from '../../language/program.ts'
 import { checkInParts, foundIn } from '../../testing/kept-search.ts'
 import { randomSymmetricModel } from '../../testing/random-symmetric-model.ts'
 import { KeptStates } from '../compiled/kept-states.ts'
@@ -23,14 +21,8 @@ afterEach(() => {
 })
 
 const inJavaScript = { from: Number.POSITIVE_INFINITY }
-const always = { from: 1, statesPerList: 0, windowStates: 2 ** 17 }
+const always = { from: 1, statesPerList: 0 }
 const options = { symmetry: true, maxViolations: 3, maxStates: 300 }
-
-/** The same model, which is taken at its word that it is symmetric. */
-function certain(model: Model): Model {
-  const symmetry = program(model).symmetry?.()
-  return { ...model, spec: { ...model.spec, symmetry: () => ({ ...symmetry, isCertain: true }) } } as Model
-}
 
 /** But for how many values slots have had, among which are images that no state has. */
 const same = (result: CheckResult): object => omit(foundIn(result), 'slots', 'growing')
@@ -49,7 +41,7 @@ it.each([
   const expanded = vi.spyOn(KeptStates.prototype, 'reach')
   fc.assert(
     fc.property(randomSymmetricModel(false), ({ model }) => {
-      const found = tuned(setting, () => check(certain(model), options))
+      const found = tuned(setting, () => check(model, options))
       expect(same(found)).toEqual(same(tuned(inJavaScript, () => check(model, options))))
     }),
     { numRuns: effort(15) },
@@ -58,13 +50,13 @@ it.each([
 })
 
 it.each([
-  ['in the compiled loop', always, true],
+  ['in the compiled loop', { ...always, from: 5, windowStates: 2 }, true],
   ['in JavaScript', inJavaScript, true],
-  ['from a journal that cannot be read again', always, false],
+  ['from a journal that cannot be read again', { ...always, from: 5, windowStates: 2 }, false],
 ])('goes on with a search by symmetry to the same end: %s', (_, setting, hasStore) => {
   fc.assert(
     fc.property(randomSymmetricModel(false), fc.array(fc.integer({ min: 1, max: 100 }), { maxLength: 3 }), ({ model }, ends) => {
-      const found = tuned(setting, () => checkInParts(certain(model), options, ends, hasStore))
+      const found = tuned(setting, () => checkInParts(model, options, ends, hasStore))
       expect(same(found)).toEqual(same(tuned(inJavaScript, () => check(model, options))))
     }),
     { numRuns: effort(15) },
@@ -93,8 +85,37 @@ const clocks = defineModel({
 
 it('hands the orbits back where states outgrow the loop', () => {
   const handedBack = vi.spyOn(KeptStates.prototype, 'plain')
-  const found = tuned(always, () => check(certain(clocks), { symmetry: true }))
+  const found = tuned(always, () => check(clocks, { symmetry: true }))
   expect(handedBack).toHaveBeenCalledOnce()
   expect(found.symmetry?.states).toBe(check(clocks).distinct)
   expect(same(found)).toEqual(same(tuned(inJavaScript, () => check(clocks, { symmetry: true }))))
+})
+
+it.each(['action take', 'boundary'])('finds out late that %s names a process', (what) => {
+  const model = defineModel({
+    name: 'late',
+    about: 'Time passes until one of two processes takes a token',
+    state: () => ({ time: cell(0), holder: cell(null as number | null) }),
+    symmetry: () => ({ ids: ids(2), in: { holder: 'id' } }),
+    boundary: (s) => what !== 'boundary' || s.time < 40 || s.holder !== 0,
+    actions: (on) => ({
+      tick: on.action({
+        when: (s) => s.holder === null,
+        then: (s) => {
+          s.time = Math.min(40, s.time + 1)
+        },
+      }),
+      take: on.action({
+        each: ids(2),
+        when: (s, i) => s.holder === null && (what === 'boundary' || s.time < 40 || i === 0),
+        then: (s, i) => {
+          s.holder = i
+        },
+      }),
+    }),
+    properties: (on) => ({ short: on.always('time ends', (s) => s.time <= 40) }),
+  })
+  const reviewed = vi.spyOn(KeptStates.prototype, 'review')
+  expect(() => tuned(always, () => check(model, { symmetry: true }))).toThrow(`${what} is not the same after 0 and 1 have been exchanged`)
+  expect(reviewed.mock.results.at(-1)?.type).toBe('throw')
 })

@@ -17,7 +17,7 @@ export class Reduction {
   /** `null` where the model is known to be symmetric. */
   readonly #check: SymmetryCheck | null
   readonly #reserve: (bytes: number) => void
-  /** What the compiled loop needs; `null` where it cannot be used, which compares nothing and tries all permutations. */
+  /** What the compiled loop needs; `null` where there are too many permutations for it. */
   readonly orbits: KeptOrbits | null
 
   private constructor(space: Space, exchanges: Exchanges, reserve: (bytes: number) => void) {
@@ -26,8 +26,8 @@ export class Reduction {
     this.#reserve = reserve
     this.#check = exchanges.symmetry.isCertain === true ? null : new SymmetryCheck(space.machine, exchanges)
     if (this.#check !== null) space.beyond = []
-    const images = this.#check === null ? Images.of(exchanges, space.machine.values) : null
-    this.orbits = images && { images, plain: (layout) => this.#table(layout) }
+    const images = Images.of(exchanges, space.machine.values)
+    this.orbits = images && { images, check: this.#check, plain: (layout) => this.#table(layout) }
     space.moveTo(this.#table(space.table.layout))
   }
 

@@ -1,6 +1,6 @@
 /** One state for all that are alike, held against the reference explorer, which sees every state and knows nothing of symmetry. */
 import fc from 'fast-check'
-import { describe, expect, it } from 'vitest'
+import { beforeEach, describe, expect, it } from 'vitest'
 import { isUserError } from '../../../core/errors.ts'
 import { effort } from '../../../core/testing/effort.ts'
 import { check } from '../../check.ts'
@@ -9,7 +9,8 @@ import type { CheckResult } from '../../result.ts'
 import { orbitOf, permutationsOf, type RandomSymmetricModel, randomSymmetricModel } from '../../testing/random-symmetric-model.ts'
 import { type ReferenceResult, referenceExplore } from '../../testing/reference.ts'
 import { replay } from '../../testing/replay.ts'
-import { setForFile } from '../../testing/settings.ts'
+import { setForFile, setForTest } from '../../testing/settings.ts'
+import { tuning as loop } from '../compiled/tuning.ts'
 import { tuning } from './exchanges.ts'
 
 const seed = Number(process.env['FUZZ_SEED'] ?? 1)
@@ -18,7 +19,12 @@ const statesMax = 200
 // Small models, too, are to have their parts compared together.
 setForFile(tuning, { statesAlone: 3 })
 
-describe('a search that explores one state for all that are alike', () => {
+describe.each([
+  ['in JavaScript', {}],
+  ['in the compiled loop', { from: 1, statesPerList: 0 }],
+])('a search %s that explores one state for all that are alike', (_, setting) => {
+  beforeEach(() => setForTest(loop, setting))
+
   it('finds the orbits that brute force finds, and judges as the reference explorer does', () => {
     everyModel(false, (drawn, reference) =>
       expectRight(drawn, reference, check(drawn.model, { symmetry: true, maxViolations: Number.POSITIVE_INFINITY })),
@@ -46,7 +52,7 @@ function everyModel(slips: boolean, test: (drawn: RandomSymmetricModel, referenc
       fc.pre(reference.complete)
       test(drawn, reference)
     }),
-    { seed, numRuns: effort(80) },
+    { seed, numRuns: effort(50) },
   )
 }
 

@@ -2,7 +2,7 @@
  * The form of an orbit, for a search by symmetry: the least of the images of a state, which are what it becomes by each permutation of its processes.
  * A state is cut into pieces of some bits. For each value of a piece, a row has what that piece adds to each image (`image-tables.ts`).
  */
-import { fourthOf, thirdOf, writeState } from './packed'
+import { fourthOf, STATE, thirdOf, writeState } from './packed'
 import { askImages } from './questions'
 
 /** Of a piece: its word, shift and mask, its rows, and the row for the state at hand. 0: the search is not by symmetry. */
@@ -13,6 +13,20 @@ export let forms: usize = 0
 export let imageCount: u32 = 0
 /** The first image is the state itself. In its place, a row has whether it is known. */
 const IMAGE: usize = WORDS > 2 ? 16 : 8
+
+/** Where the next successor is noted that the boundary cuts off, and where these must end. 0: the host has no use for them. */
+export let beyond: usize = 0
+export let beyondEnd: usize = 0
+
+export function hasRoomBeyond(states: u32): bool {
+  return !KEPT || beyond === 0 || beyond + <usize>states * STATE <= beyondEnd
+}
+
+export function noteBeyond(a: u32, b: u32, c: u32, d: u32): void {
+  if (!KEPT || beyond === 0) return
+  writeState(beyond, a, b, c, d)
+  beyond += STATE
+}
 
 export function isBySymmetry(): bool {
   return KEPT ? pieces !== 0 : false

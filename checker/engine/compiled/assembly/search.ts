@@ -6,7 +6,7 @@
  */
 
 import { count } from './counts'
-import { forms, isBySymmetry } from './forms'
+import { forms, hasRoomBeyond, isBySymmetry, noteBeyond } from './forms'
 import { CANDIDATE, EARLIER, Expansion, HASH, headAt, PARENT, TAKEN } from './heads'
 import { applied, find, findParts, published } from './maps'
 import { fourthOf, STATE, thirdOf, writeState } from './packed'
@@ -35,7 +35,7 @@ import { ASLEEP, asleep, commutingSets, noteSleep, sleepAt, sleepFrom, stamps } 
 import { entryCount, fetch, found, index, mixed, noteForm, put, putOrbit, size, states } from './states'
 
 export * from './counts'
-export { forms, imageCount, pieces } from './forms'
+export { beyond, beyondEnd, forms, imageCount, pieces } from './forms'
 export { CANDIDATE, HEAD } from './heads'
 export * from './places'
 export * from './sleep'
@@ -141,7 +141,8 @@ export function expandInto(from: u32, to: u32, first: Expansion, firstCandidate:
       count += load<u32>(list, 4)
       most += load<u32>(list, 8)
     }
-    if (candidate + <usize>most * CANDIDATE > candidatesMax || step + 4 * most >= stepsMax) return crowded(id - from)
+    if (candidate + <usize>most * CANDIDATE > candidatesMax || step + 4 * most >= stepsMax || !hasRoomBeyond(most))
+      return crowded(id - from)
     if (hasSets && boundary === 0) {
       // Only those in which something is awake, noted where steps would be. There are no more of them than of these.
       let awake = step
@@ -209,6 +210,7 @@ export function expandInto(from: u32, to: u32, first: Expansion, firstCandidate:
           }
           if (answer === 1) {
             outside++
+            noteBeyond(n0, n1, n2, n3)
             if (isAsleep) idle |= (<u64>1) << outcome
             continue
           }
