@@ -61,8 +61,10 @@ const untried: Readonly<Record<string, string>> = {
   'KeyValueStore/MCKVSSafetyLarge': 'TLC takes seven hours',
   'MultiCarElevator/ElevatorSafetyLarge': 'holds, after 10 minutes: 59,007,145 states',
   'NanoBlockchain/MCNanoLarge': 'holds, after two hours: 120,130,843 states, as others have counted with TLC',
-  'TLC/TestMCReachability': 'every order in which a graph of 50 nodes can be explored; how long TLC takes was not published',
-  'dag-consensus/TLCSailfish2': 'a node more than TLCSailfish1; how long TLC takes was not published',
+  'TLC/TestMCReachability':
+    'out of reach: about 1.7 billion sets of nodes can be the explored ones (by sampling), each with many trees, and liveness needs all states in memory',
+  'dag-consensus/TLCSailfish2':
+    'out of reach: each of rounds 2 to 5 can have its edges in at least 4 * 5 * 5 * 5 ways, so there are more than 6 * 10^10 states',
 }
 
 const nameOf = ({ config }: Published): string => config.replace('.cfg', '')
