@@ -67,6 +67,11 @@ export function workloads(smoke: boolean): Record<string, Workload> {
       model: twoPhaseCommit,
       options: { constants: { resourceManagers: smoke ? 4 : 9 }, symmetry: true },
     },
+    'raft, orbits': {
+      title: `raft, ${smoke ? 2 : 3} servers, with --symmetry`,
+      model: raft,
+      options: { constants: { servers: smoke ? 2 : 3 }, symmetry: true },
+    },
     'reads-everything': {
       title: 'every action reads everything',
       model: readsEverything,

@@ -72,7 +72,7 @@ function* exploreOnce(model: Model, options: CheckOptions, unreduced: string | n
     progressOf(search, { generated: 0, frontier: initial.length, depth: 0 }),
   )
   requireBeginnings(search)
-  // Of some initial states, the others may just not have been found yet.
+  // Where a limit has cut the initial states short, images of those that were found may be among the rest.
   if (limit === null) search.reduction?.requireInitial(initial)
   // A search that lacks initial states is not one to go on with.
   const { journal: _, ...unkept } = search

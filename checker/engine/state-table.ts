@@ -19,9 +19,9 @@ export interface States {
   readonly bytes: number
   /** Of what is remembered of the model beside the states. */
   readonly memoBytes: number
-  /** For how many states the known ones stand, where that can be more. */
+  /** How many states the known ones stand for, if each stands for all that are alike. */
   readonly represented?: number
-  /** Whether any state with the values that there are by now can be put, where it is not enough that its own fit the layout. */
+  /** Whether the layout has room for all values so far. Only of tables that pack other values than those of a state to look it up. */
   hasRoom?(): boolean
   /** The number of the state with these words; it is new iff `size` has grown. */
   put(words: Int32Array): number

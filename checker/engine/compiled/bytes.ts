@@ -1,4 +1,4 @@
-/** The search in WebAssembly, for states of so many words. `npm run build` writes it, from the source db7b672b8247a560f52d7279ed7945d9d06a8c97795f5e9913ac432590caa7e8. */
+/** The search in WebAssembly, for states of so many words. `npm run build` writes it, from the source 626a2664e0e1684c0b9db9cca3840d2906ea8f3262c0c8bc801196c6dd605fd3. */
 
 /** `assembly/search.ts`, for one thread. */
 export const bytes: Readonly<Record<number, string>> = {

@@ -137,7 +137,7 @@ export class CompiledSearch {
     const expanded = module.expand(from, Math.min(states.reach(from, to), from + tuning.roundStates))
     const done = expanded === 0 ? null : module.settle(from, expanded, sizeMax)
     if (done !== null) this.#accept(states, size, done)
-    states.review(from, done ?? 0)
+    states.checkSymmetry(from, done ?? 0)
     return done
   }
 

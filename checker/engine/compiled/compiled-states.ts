@@ -78,8 +78,8 @@ export abstract class LoopStates<P extends Places = Places, E extends Exports = 
     return to
   }
 
-  /** Is told of the states that a round has expanded, while they are at hand. */
-  review(_from: number, _count: number): void {}
+  /** In a search by symmetry, checks that the model has it in the states that a round has just expanded, and in those that the boundary has cut off. */
+  checkSymmetry(_from: number, _count: number): void {}
 
   #scratch(words: Int32Array): number {
     const { round } = this.memory.places

@@ -191,8 +191,7 @@ export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
     return Math.min(to, this.#reach.to)
   }
 
-  /** Where a model may not be symmetric, finds that out of the states that a round has just expanded, and of what the boundary has cut off. */
-  override review(from: number, count: number): void {
+  override checkSymmetry(from: number, count: number): void {
     const check = this.#options.orbits?.check
     if (!check) return
     const { layout, memory, module } = this

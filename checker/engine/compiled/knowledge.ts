@@ -236,7 +236,12 @@ export class Knowledge implements EngineQuestions {
 
   askVerdict(state: number, id: number, place: number): number {
     this.#unpack(state)
-    const findings = this.#judged.ask(place, this.#values, id, (tell) => this.#answer(tell))
+    const findings = this.#judged.ask(place, this.#values, id, (write) =>
+      this.#answer(() => {
+        write()
+        return yes
+      }),
+    )
     if (findings.length === 0) return 0
     this.#check.found(findings, id)
     return 1

@@ -14,7 +14,7 @@ const clean = 1
 const [many, nearlyAll] = [0.2, 0.75]
 
 /** Does what writes into the memory, unless that is full. */
-type Writing = (write: () => number) => void
+type Writing = (write: () => void) => void
 
 class VerdictMap {
   readonly map: PartsMap
@@ -62,26 +62,20 @@ export class KnownVerdicts {
       return judge.judge(state)
     }
     const { findings, reads } = this.#groups === null ? judge.verdict(state) : judge.verdictFrom(place, state)
-    if (findings.length > 0 || missed > nearlyAll) return findings
-    writing(() => {
-      known.map.set(state, reads, clean)
-      return clean
-    })
+    if (findings.length === 0 && missed <= nearlyAll) writing(() => known.map.set(state, reads, clean))
     return findings
   }
 
-  #divide(): number {
+  #divide(): void {
     const { groups } = this.#judge
-    const list = this.#list(groups.map((group) => getOrMake(this.#byGroup, group, () => new VerdictMap(this.#newMap()))))
+    this.#list(groups.map((group) => getOrMake(this.#byGroup, group, () => new VerdictMap(this.#newMap()))))
     this.#groups = groups
-    return list
   }
 
-  #list(maps: readonly VerdictMap[]): number {
+  #list(maps: readonly VerdictMap[]): void {
     const list = this.#memory.take(maps.length + 1)
     for (const [place, { map }] of maps.entries()) this.#memory.words[(list >>> 2) + place] = map.address
     this.#memory.publish(this.address, list)
     this.#maps = maps
-    return list
   }
 }

@@ -115,7 +115,7 @@ it.each(['action take', 'boundary'])('finds out late that %s names a process', (
     }),
     properties: (on) => ({ short: on.always('time ends', (s) => s.time <= 40) }),
   })
-  const reviewed = vi.spyOn(KeptStates.prototype, 'review')
+  const checked = vi.spyOn(KeptStates.prototype, 'checkSymmetry')
   expect(() => tuned(always, () => check(model, { symmetry: true }))).toThrow(`${what} is not the same after 0 and 1 have been exchanged`)
-  expect(reviewed.mock.results.at(-1)?.type).toBe('throw')
+  expect(checked.mock.results.at(-1)?.type).toBe('throw')
 })

@@ -142,7 +142,7 @@ export const tuning: { othersMax: number; statesAlone: number; imagesMax: number
   othersMax: 100_000,
   /** After so many states, it is known well enough what parts of a model read. */
   statesAlone: 200,
-  /** With more permutations than these, to sort processes in JavaScript is faster than to try them all in the compiled loop. */
+  /** The compiled loop tries every permutation on every state, so it is used for no more than these. */
   imagesMax: 144,
 }
 

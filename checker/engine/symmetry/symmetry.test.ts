@@ -6,7 +6,7 @@ import { defineModel } from '../../define-model.ts'
 import type { Model } from '../../language/model.ts'
 import { monitor } from '../../language/monitors.ts'
 import { program } from '../../language/program.ts'
-import { cell, cells, type Id, ids, set } from '../../language/slots.ts'
+import { anyOf, cell, cells, type Id, ids, set } from '../../language/slots.ts'
 import { type Names, perId } from '../../language/symmetry.ts'
 import type { CheckOptions } from '../../result.ts'
 import { replay } from '../../testing/replay.ts'
@@ -85,6 +85,18 @@ function refusal(run: () => unknown): string {
 }
 
 describe('symmetry', () => {
+  it('is not denied where a limit leaves some initial states out', () => {
+    const coins = defineModel({
+      name: 'coins',
+      about: '',
+      state: () => ({ side: cells(3, anyOf([0, 1])) }),
+      symmetry: () => ({ ids: ids(3), in: { side: perId() } }),
+      actions: (on) => ({ look: on.action({ then: () => {} }) }),
+      properties: (on) => ({ flat: on.always('no coin is on its edge', (s) => s.side.every((side) => side < 2)) }),
+    })
+    expect(symmetric(coins, { maxStates: 1 })).toMatchObject({ verdict: 'inconclusive', limit: 'states' })
+  })
+
   it('leaves one state of each orbit to be explored, and tells how many there are', () => {
     const [whole, reduced] = [check(lock()), symmetric(lock())]
     expect(whole.symmetry).toBeNull()

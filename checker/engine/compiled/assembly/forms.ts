@@ -8,7 +8,7 @@ import { askImages } from './questions'
 /** Of a piece: its word, shift and mask, its rows, and the row for the state at hand. 0: the search is not by symmetry. */
 export let pieces: usize = 0
 const PIECE: usize = 20
-/** Where they end is room for forms, as much as for the candidates of a round. */
+/** Where the pieces end, and where there is room for the form of each candidate of a round. */
 export let forms: usize = 0
 export let imageCount: u32 = 0
 /** The first image is the state itself. In its place, a row has whether it is known. */
