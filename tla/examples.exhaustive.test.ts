@@ -58,7 +58,7 @@ const long: Readonly<Record<string, number>> = {
 const untried: Readonly<Record<string, string>> = {
   'CoffeeCan/CoffeeCan3000Beans':
     'holds, after 12 minutes; what remains in memory of 4,504,500 initial states would leave the others too little memory',
-  'KeyValueStore/MCKVSSafetyLarge': 'TLC takes seven hours',
+  'KeyValueStore/MCKVSSafetyLarge': 'holds, after two hours with --symmetry --disk: 594,616,815 orbits of 3,557,499,075 states',
   'MultiCarElevator/ElevatorSafetyLarge': 'holds, after 10 minutes: 59,007,145 states',
   'NanoBlockchain/MCNanoLarge': 'holds, after two hours: 120,130,843 states, as others have counted with TLC',
   'TLC/TestMCReachability':
