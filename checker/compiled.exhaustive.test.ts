@@ -7,12 +7,15 @@
 import { readFileSync } from 'node:fs'
 import fc from 'fast-check'
 import omit from 'lodash/omit.js'
+import sum from 'lodash/sum.js'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { isUserError } from '../core/errors.ts'
 import { effort, isThorough } from '../core/testing/effort.ts'
 import { check } from './check.ts'
 import { CompiledStates } from './engine/compiled/compiled-states.ts'
+import { Helpers } from './engine/compiled/helpers.ts'
 import { KeptStates } from './engine/compiled/kept-states.ts'
+import type { SharedRun } from './engine/compiled/pace.ts'
 import { compileSearch, sourceDigest } from './engine/compiled/testing/compile.ts'
 import { tuning } from './engine/compiled/tuning.ts'
 import { dividing } from './engine/groups.ts'
@@ -197,6 +200,30 @@ it.each([
   // Compared as text: telling so many arrays apart takes long.
   expect(JSON.stringify(found.parents) === JSON.stringify(expected.parents)).toBe(true)
   expect(JSON.stringify(found.states) === JSON.stringify(expected.states)).toBe(true)
+})
+
+it('leaves states in which a word has all its bits set to the first thread', () => {
+  const flags = defineModel({
+    name: 'flags',
+    about: 'Flags that fill two words, and are raised in order but for the last ones',
+    state: () => ({ flag: cells(64, false as boolean) }),
+    actions: (on) => ({
+      raise: on.action({
+        each: ids(64),
+        when: (s, i) => !s.flag[i] && (i === 0 || s.flag[Math.min(i, 52) - 1] === true),
+        then: (s, i) => {
+          s.flag[i] = true
+        },
+      }),
+    }),
+    properties: (on) => ({ all: on.sometimes('all are raised', (s) => s.flag.every((isRaised) => isRaised)) }),
+  })
+  const shared = vi.spyOn(Helpers.prototype, 'explore')
+  const found = explored(flags, { ...byOthers, workers: 3, roundStates: 7 }, 10_000)
+  expect(found).toEqual({ ...explored(flags, inJavaScript, 10_000), isCompiled: true })
+  const runs = shared.mock.results.map(({ value }) => value as SharedRun)
+  expect(sum(runs.map(({ from, reached }) => reached - from))).toBeGreaterThan(2 ** 11)
+  shared.mockRestore()
 })
 
 it('goes on with the sleep sets of many outcomes where states are packed anew', () => {

@@ -15,7 +15,7 @@ import { CompiledStates, LoopStates } from './compiled-states.ts'
 import { Helpers, placesEach } from './helpers.ts'
 import { type KeptOptions, type KeptOrbits, KeptStates, type StateStore } from './kept-states.ts'
 import { Knowledge, type StateCheck } from './knowledge.ts'
-import { roundBytes } from './memory.ts'
+import { candidatesMax, roundBytes } from './memory.ts'
 import type { EngineQuestions } from './module.ts'
 import { Pace } from './pace.ts'
 import { SleepSets } from './sleep-sets.ts'
@@ -30,7 +30,6 @@ export interface CompiledCheck extends StateCheck {
   readonly discovered: (first: number, parents: Int32Array) => void
 }
 
-const candidatesMax = 2 ** 13
 /** How many states are expanded before the search may look at its limits: by one thread, and at most by each of several. */
 const sliceStates = { alone: 2 ** 14, each: 2 ** 16 }
 /** A slice has at most this share of all states, since the room of its sleep sets is only used again after it. */

@@ -2,7 +2,7 @@
 import { clamp } from '../../../core/collections.ts'
 import type { StateLayout } from '../layout.ts'
 import { type States, StateTable } from '../state-table.ts'
-import { type CompiledMemory, capacity, type IndexedPlaces, loadMax, memoryFor, type Places, placeBytes } from './memory.ts'
+import { type CompiledMemory, candidatesMax, capacity, type IndexedPlaces, loadMax, memoryFor, type Places } from './memory.ts'
 import { type EngineQuestions, type Exports, type IndexWork, instantiate, moduleFor, webAssembly } from './module.ts'
 
 const smallestIndex = 2 ** 12
@@ -101,7 +101,7 @@ export class CompiledStates extends LoopStates<IndexedPlaces> {
     this.#options = options
     this.#first = memory.places.index
     module.index.value = memory.places.index
-    module.claimCount.value = (options.places * placeBytes) / 4
+    module.claimCount.value = options.places * candidatesMax
     module.scratch.value = memory.places.round
   }
 

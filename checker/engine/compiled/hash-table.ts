@@ -5,6 +5,8 @@
 import type { CompiledMemory } from './memory.ts'
 
 const smallest = 8
+/** Of the key of an entry that is not there, see `assembly/maps.ts`. */
+const blank = -1
 const factors = [0x9e3779b1, 0x85ebca6b, 0xc2b2ae35, 0x27d4eb2f]
 
 export class HashTable {
@@ -39,6 +41,9 @@ export class HashTable {
     this.#headWords = head.length
     this.#first = (block >>> 2) + head.length + 1
     words[this.#first - 1] = room - 1
+    const width = this.#keyWords + 1
+    words.fill(blank, this.#first, this.#first + room * width)
+    for (let entry = 0; entry < room; entry++) words[this.#first + entry * width + this.#keyWords] = 0
     this.#memory.publish(this.#cell, block)
     this.#room = room
     this.#size = 0

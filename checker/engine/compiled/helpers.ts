@@ -6,7 +6,7 @@ import { Worker } from 'node:worker_threads'
 import { clamp } from '../../../core/collections.ts'
 import { invariant } from '../../../core/invariant.ts'
 import type { CompiledStates } from './compiled-states.ts'
-import { placeBytes } from './memory.ts'
+import { candidatesMax, placeBytes } from './memory.ts'
 import { type EngineQuestions, type IndexWork, instantiate, moduleFor, type SharedExports } from './module.ts'
 import type { SharedRun } from './pace.ts'
 import { tuning } from './tuning.ts'
@@ -110,7 +110,8 @@ export class Helpers implements IndexWork {
       this.#module[name].value = value
       this.#own[name].value = value
     }
-    invariant(this.#module.PLACE.value === placeBytes, 'the memory has places of the right size')
+    const { PLACE, CANDIDATES } = this.#module
+    invariant(PLACE.value === placeBytes && CANDIDATES.value === candidatesMax, 'the memory has places of the right size')
     this.#start = (thread) => {
       const workerData = { module, memory, names: Object.keys(questions), variables: { ...common, thread }, awake: this.#awake }
       return new Worker(script, { eval: true, execArgv: [], workerData })

@@ -39,7 +39,9 @@ export interface KeptPlaces extends Places {
 }
 
 export const roundBytes: number = 2 ** 19
-/** Of one of those places. */
+/** Successors that a round has room for. */
+export const candidatesMax: number = 2 ** 13
+/** Of the place of a round of several threads. */
 export const placeBytes: number = 2 ** 20
 /** Before it is what threads tell each other, see `assembly/together.ts`. */
 const round = 2 ** 11

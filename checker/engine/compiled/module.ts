@@ -143,6 +143,7 @@ export interface SharedExports extends Exports {
   hasFailed(): number
 
   readonly PLACE: Variable
+  readonly CANDIDATES: Variable
   readonly FIRST_BELL: Variable
   readonly rounds: Variable
   readonly thread: Variable

@@ -2,8 +2,9 @@
  * Several threads at the index. A candidate that is not among the states claims an entry, which then tells where the candidate is. Of those that are the
  * same state, the first in the order of the search keeps it, whichever came first in time. So the same ones are new as with one thread.
  */
-import { HASH, HELD, PARENT } from './heads'
+import { ENTRY, HASH, HELD, PARENT } from './heads'
 import { fourthOf, isAt, STATE, thirdOf } from './packed'
+import { candidateOf } from './places'
 import { after, claimCount, entryCount, hashAt, homeOf, index, indexStates, keepLoads, numberAt, states, tagOf } from './states'
 
 /** What `claim` gives for a candidate that is not new, and for one that has taken the entry from no other. */
@@ -11,24 +12,39 @@ export const KNOWN: usize = 0
 export const EMPTY: usize = 1
 
 /**
- * @param first the address from which claims count
+ * For a candidate that was fetched. Nearly all of them need no more than one look at their entry.
+ * @param number what an entry says that stands for the candidate, without its tag
  * @returns `KNOWN`, `EMPTY`, or the candidate that has lost its claim to this one
  */
-export function claim(candidate: usize, first: usize): usize {
+export function claim(candidate: usize, number: u32, shift: u32): usize {
+  const tag = load<u32>(candidate, HASH) << shift
+  const at = load<u32>(candidate, ENTRY)
+  const address = index + 4 * at
+  const entry = atomic.load<u32>(address)
+  const id = (entry ^ tag) - 1
+  if (entry === 0) {
+    store<usize>(candidate, address, HELD)
+    if (atomic.cmpxchg<u32>(address, 0, tag | number) === 0) return EMPTY
+  } else if (
+    id < entryCount &&
+    isAt(states + <usize>id * STATE, load<u32>(candidate), load<u32>(candidate, 4), thirdOf(candidate), fourthOf(candidate))
+  ) {
+    store<usize>(candidate, 0, HELD)
+    return KNOWN
+  }
+  return contest(candidate, number, tag, at)
+}
+
+/** The same in every case. */
+function contest(candidate: usize, number: u32, tag: u32, first: u32): usize {
   const entries = entryCount
-  const hash = load<u32>(candidate, HASH)
-  const tag = tagOf(hash, entries)
   const w0 = load<u32>(candidate)
   const w1 = load<u32>(candidate, 4)
   const w2 = thirdOf(candidate)
   const w3 = fourthOf(candidate)
   const table = index
-  const numbers = entries + claimCount
-  let at = homeOf(hash, entries)
+  let at = first
   while (true) {
-    // An entry with another tag keeps it, so it does not matter how late it is read.
-    for (let other = load<u32>(table + 4 * at); other !== 0 && (other ^ tag) - 1 >= numbers; other = load<u32>(table + 4 * at))
-      at = after(at, entries)
     const address = table + 4 * at
     const entry = atomic.load<u32>(address)
     const id = (entry ^ tag) - 1
@@ -37,7 +53,7 @@ export function claim(candidate: usize, first: usize): usize {
       let isSame = id < entries && isAt(states + <usize>id * STATE, w0, w1, w2, w3)
       let isLater = true
       if (id - entries < claimCount) {
-        rival = first + 4 * <usize>(id - entries)
+        rival = candidateOf(id - entries)
         isSame = isCandidate(rival, w0, w1, w2, w3)
         const parent = load<u32>(candidate, PARENT)
         const other = atomic.load<u32>(rival + PARENT)
@@ -56,7 +72,7 @@ export function claim(candidate: usize, first: usize): usize {
       }
     }
     store<usize>(candidate, address, HELD)
-    if (atomic.cmpxchg<u32>(address, entry, tag | (entries + <u32>((candidate - first) >> 2) + 1)) !== entry) continue
+    if (atomic.cmpxchg<u32>(address, entry, tag | number) !== entry) continue
     if (rival !== EMPTY) store<usize>(rival, 0, HELD)
     return rival
   }
@@ -72,9 +88,9 @@ function isCandidate(address: usize, a: u32, b: u32, c: u32, d: u32): bool {
   )
 }
 
-/** Makes the entry that a candidate holds tell its number, once the state is there. */
+/** Makes the entry that a candidate holds tell its number, once all threads can see the state. Nobody else writes that entry any more. */
 export function confirm(candidate: usize, id: u32): void {
-  atomic.store<u32>(load<usize>(candidate, HELD), tagOf(load<u32>(candidate, HASH), entryCount) | (id + 1))
+  store<u32>(load<usize>(candidate, HELD), tagOf(load<u32>(candidate, HASH), entryCount) | (id + 1))
 }
 
 /**

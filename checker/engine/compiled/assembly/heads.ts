@@ -27,10 +27,12 @@ export function headAt(heads: usize, number: u32): Expansion {
 }
 
 // Of a candidate, a successor that may be new: its words, their hash, and the step; or the outcome, and the set of those that need not be taken there
-// if they commute with it. With several threads, also the number of its parent, and the entry of the index that it holds, or 0.
+// if they commute with it. Then the entry of the index from which it is looked for. With several threads, the address of the entry that it holds, or 0,
+// takes the place of that, and the number of its parent follows.
 export const HASH: usize = STATE
 export const TAKEN: usize = STATE + 4
 export const EARLIER: usize = STATE + 8
-export const PARENT: usize = STATE + 16
-export const HELD: usize = STATE + 20
-export const CANDIDATE: usize = SHARED ? STATE + 24 : STATE + 16
+export const ENTRY: usize = STATE + 16
+export const HELD: usize = ENTRY
+export const PARENT: usize = STATE + 20
+export const CANDIDATE: usize = STATE + (SHARED ? 24 : KEPT ? 16 : 20)

@@ -1,4 +1,9 @@
-/** Looks up what the host has written into hash tables (`hash-table.ts`). 0 stands for: not known yet. */
+/**
+ * Looks up what the host has written into hash tables (`hash-table.ts`). 0 stands for: not known yet.
+ *
+ * Other threads read an entry while it is written, and in any order, since atomic reads would slow the loop down. That is safe: a word of a key is
+ * `BLANK` until it is written, and these threads look for no key that has such a word.
+ */
 import { isAt, STATE } from './packed'
 
 // A masked map: a cell with the address of its block, which has a mask for each word, the number of entries less one, and the entries, each
@@ -9,6 +14,13 @@ const ENTRIES: usize = STATE + 4
 // they end, the number of entries less one, and the entries, each a key of four words and a value. Of a field: the slot's word, shift and mask, a
 // table, and the place in the key. A table has its length, and then for each value of the slot the number of the part's value plus 1.
 const FIELD: usize = 20
+
+const BLANK: u32 = u32.MAX_VALUE
+
+/** Whether a masked map may have a blank word in its key for a state. The keys of other maps never have one. */
+export function hasBlank(a: u32, b: u32, c: u32, d: u32): bool {
+  return a === BLANK || b === BLANK || c === BLANK || d === BLANK
+}
 
 /** Reads what is written last, and tells that the rest is there. An address needs none of this: what it leads to is read after it anyway. */
 export function published(address: usize): u32 {
@@ -34,7 +46,7 @@ export function find(map: usize, a: u32, b: u32, c: u32, d: u32): u32 {
   let at = quick(w0, w1, w2, w3) & mask
   while (true) {
     const entry = block + ENTRIES + <usize>at * ENTRY
-    const value = published(entry + STATE)
+    const value = load<u32>(entry, STATE)
     if (value === 0) return 0
     if (isAt(entry, w0, w1, w2, w3)) return value
     at = (at + 1) & mask
@@ -67,7 +79,7 @@ export function findParts(map: usize, state: usize): u32 {
   let at = (sum ^ (sum >>> 16)) & mask
   while (true) {
     const entry = block + 16 + <usize>at * 20
-    const value = published(entry + 16)
+    const value = load<u32>(entry, 16)
     if (value === 0 || (load<u64>(entry) === low && load<u64>(entry, 8) === high)) return value
     at = (at + 1) & mask
   }
@@ -81,7 +93,7 @@ export function applied(map: usize, operation: u32, value: u32): u32 {
   let at = (sum ^ (sum >>> 16)) & mask
   while (true) {
     const entry = block + 4 + <usize>at * 12
-    const result = published(entry + 8)
+    const result = load<u32>(entry, 8)
     if (result === 0 || (load<u32>(entry) === operation && load<u32>(entry, 4) === value)) return result
     at = (at + 1) & mask
   }

@@ -1,4 +1,5 @@
 /** Where in the memory the loop finds what is known of the model, and what a round works with. The host sets these addresses. */
+import { CANDIDATE } from './heads'
 
 export let parts: usize = 0
 export let partsEnd: usize = 0
@@ -12,6 +13,8 @@ export let bounded: usize = 0
 /** Whether the model says where it may end. */
 export let hasEnds: u32 = 0
 export let actionWords: u32 = 0
+/** Whether what is known is only ever added to by the questions of this instance. */
+export let isWriter = true
 
 // Of a part of the successors: its map, or where its arguments are taken from: a table by value, its length, and the slot's word, shift and mask; and how
 // often it was looked up there.
@@ -32,17 +35,33 @@ export let lists: usize = 0
 /** Of the states that it has found. */
 export let parents: usize = 0
 
+// Several threads have a place for each round at hand: the first of them, their bytes, and how many candidates each has room for.
+export let rounds: usize = 0
+export const PLACE: usize = 2 ** 20
+export const CANDIDATES: u32 = 2 ** 13
+
+/** The number of a candidate of the present place among those of all places. */
+export function claimOf(candidate: usize): u32 {
+  return <u32>((scratch - rounds) / PLACE) * CANDIDATES + <u32>((candidate - candidates) / CANDIDATE)
+}
+
+export function candidateOf(claim: u32): usize {
+  return rounds + <usize>(claim / CANDIDATES) * PLACE + (candidates - scratch) + <usize>(claim % CANDIDATES) * CANDIDATE
+}
+
 export function setParts(first: usize, end: usize, words: u32): void {
   parts = first
   partsEnd = end
   actionWords = words
 }
 
+/** For an instance that reads what another one has asked for. */
 export function setAnswers(ofOperations: usize, ofProperties: usize, ofBoundary: usize, ends: u32): void {
   operations = ofOperations
   judged = ofProperties
   bounded = ofBoundary
   hasEnds = ends
+  isWriter = false
 }
 
 export function setRound(

@@ -6,10 +6,10 @@ import { claim, confirm, EMPTY, KNOWN, withdraw } from './claims'
 import { count, countAnew, cut, edge, generated, terminal } from './counts'
 import { CANDIDATE, Expansion, HELD, headAt, PARENT } from './heads'
 import { fourthOf, STATE, thirdOf, writeState } from './packed'
-import { candidates, countLookupsIn, heads, lists, PART, parents, parts, partsEnd, steps, workIn } from './places'
+import { candidates, claimOf, countLookupsIn, heads, lists, PART, PLACE, parents, parts, partsEnd, rounds, steps, workIn } from './places'
 import { expandInto, firstUnjudged, isFinding } from './search'
 import { asleep, asleepNext, commuting, markIn, noteSleep, outcomes, passSleep, sleepAt, sleepFrom, sleepIn, wanted } from './sleep'
-import { fetch, keepLoads, states } from './states'
+import { entryCount, fetch, states, tagOf } from './states'
 
 export class SharedRound {
   /** Its number, and how far it has come, see `together.ts`. */
@@ -50,15 +50,11 @@ export class SharedRound {
 
 // The place of a round. Its first half is divided as that of a single thread. The second has the round itself, pairs of outcomes of which it is not
 // known whether they commute, a mark for each outcome that `knowledge.ts` allows, how often parts were looked up, and the sleep sets of new states.
-export const PLACE: usize = 2 ** 20
 const ROUND: usize = PLACE / 2
 export const WANTED: usize = ROUND + 256
 const MARKS: usize = WANTED + 2 ** 12
 const LOOKUPS: usize = MARKS + 4 * 2 ** 11
 export const SLEEP: usize = LOOKUPS + 2 ** 16
-
-/** The first of the places. */
-export let rounds: usize = 0
 
 /** How many states there would be if all candidates were new, and how many there may be. */
 export const RESERVED: usize = 512
@@ -125,22 +121,27 @@ function takeIn(round: SharedRound, from: u32, to: u32): i32 {
   round.stepsEnd = last.stepsEnd
   round.listsEnd = last.listsEnd
   sleepAt(last.sleepEnd)
-  fetch(first.candidates, last.candidatesEnd, CANDIDATE)
+  fetch(first.candidates, last.candidatesEnd)
   claimAll(round, first.candidates, last.candidatesEnd)
   return done
 }
 
 /** Those that win are listed where their parents will be. */
 function claimAll(round: SharedRound, from: usize, to: usize): void {
-  let winner = parents + 4 * <usize>round.won
-  for (let candidate = from; candidate < to; candidate += CANDIDATE) {
-    const loser = claim(candidate, rounds)
+  const firstWinner = parents + 4 * <usize>round.won
+  const shift = ctz(tagOf(1, entryCount))
+  let winner = firstWinner
+  for (let candidate = from, number = entryCount + claimOf(from) + 1; candidate < to; candidate += CANDIDATE, number++) {
+    const loser = claim(candidate, number, shift)
     if (loser === KNOWN) continue
     if (loser !== EMPTY) atomic.add<u32>(changetype<usize>(roundIn(loser - ((loser - rounds) % PLACE))), 1, offsetof<SharedRound>('lost'))
     store<usize>(winner, candidate)
     winner += 4
-    if (firstUnjudged(candidate) < 0) continue
-    parentOf(candidate, round).isUnjudged = true
+  }
+  // By themselves, since the processor fetches nothing ahead across a claim.
+  for (let at = firstWinner; at < winner; at += 4) {
+    if (firstUnjudged(load<usize>(at)) < 0) continue
+    parentOf(load<usize>(at), round).isUnjudged = true
     round.isPlain = false
   }
   round.won = <u32>((winner - parents) >> 2)
@@ -199,17 +200,15 @@ export function storeRound(round: SharedRound): void {
   countAnew()
   sleepIn(place + SLEEP, place + PLACE, place + WANTED, place + MARKS, round.commuting, round.outcomes)
   let id = round.first
-  let touched: u32 = 0
   for (let winner = parents; winner < parents + 4 * <usize>round.won; winner += 4) {
     const at = load<usize>(winner)
     if (load<usize>(at, HELD) === 0) continue
-    touched ^= load<u32>(load<usize>(at, HELD))
     writeState(states + <usize>id * STATE, load<u32>(at), load<u32>(at, 4), thirdOf(at), fourthOf(at))
     store<usize>(parents + 4 * <usize>(id - round.first), at)
     if (id++ >= sleepFrom) noteSleep(at, parentOf(at, round))
   }
-  keepLoads(touched)
-  // By themselves, since each waits for all that was written before it, and for its entry to be fetched.
+  // In place of `atomic.fence`, which the compiler fails on: whoever finds a number in the index must find its state.
+  atomic.add<u32>(place, 0)
   for (let winner = parents, one = round.first; one < id; winner += 4, one++) {
     const at = load<usize>(winner)
     confirm(at, one)

@@ -7,8 +7,8 @@
 
 import { count } from './counts'
 import { forms, hasRoomBeyond, isBySymmetry, noteBeyond } from './forms'
-import { CANDIDATE, EARLIER, Expansion, HASH, headAt, PARENT, TAKEN } from './heads'
-import { applied, find, findParts, published } from './maps'
+import { CANDIDATE, EARLIER, ENTRY, Expansion, HASH, headAt, PARENT, TAKEN } from './heads'
+import { applied, find, findParts, hasBlank, published } from './maps'
 import { fourthOf, STATE, thirdOf, writeState } from './packed'
 import {
   actionWords,
@@ -16,6 +16,7 @@ import {
   candidates,
   hasEnds,
   heads,
+  isWriter,
   judged,
   LIST,
   lists,
@@ -82,6 +83,7 @@ export function expandInto(from: u32, to: u32, first: Expansion, firstCandidate:
     const s1 = load<u32>(state, 4)
     const s2 = thirdOf(state)
     const s3 = fourthOf(state)
+    if (SHARED && hasBlank(s0, s1, s2, s3) && !isWriter) return id - from
     const mark = id + 1
     const isFirst = id === from
     let count: u32 = 0
@@ -270,14 +272,15 @@ export function settle(from: u32, expanded: u32, sizeMax: u32): u32 {
   // How far behind each candidate its form is.
   const toForm = isBySymmetry() ? forms - candidates : 0
   if (toForm !== 0) for (let at = candidates; at < end; at += CANDIDATE) noteForm(at, at + toForm)
-  fetch(candidates + toForm, end + toForm, CANDIDATE)
+  fetch(candidates + toForm, end + toForm)
   for (let i: u32 = 0; i < expanded; i++) {
     const head = headAt(heads, i)
     let isFound = false
     for (let candidate = head.candidates, last = head.candidatesEnd; candidate < last; candidate += CANDIDATE) {
       const id = size
-      const number =
-        toForm !== 0 ? putOrbit(candidate, candidate + toForm) : put(candidate, load<u32>(candidate, HASH), all, table, entries)
+      const hash = load<u32>(candidate, HASH)
+      const first = KEPT ? 0 : load<u32>(candidate, ENTRY)
+      const number = toForm !== 0 ? putOrbit(candidate, candidate + toForm) : put(candidate, hash, first, all, table, entries)
       if (number < id) continue
       store<u32>(parents + 4 * <usize>(id - before), from + i)
       if (isFinding(candidate, id)) isFound = true

@@ -5,8 +5,10 @@
  */
 
 import { forms, isBySymmetry, writeForm } from './forms'
+import { CANDIDATE, ENTRY, HASH } from './heads'
 import { fourthOf, isAt, STATE, thirdOf, writeState } from './packed'
 import { enterPart, fetchPart, spread } from './parts'
+import { candidateOf } from './places'
 
 export { partCount } from './parts'
 
@@ -63,25 +65,41 @@ export function numberAt(place: usize): u32 {
   return (load<u32>(place) & (tagOf(1, entryCount) - 1)) - 1
 }
 
-/** Reads what storing some states will need, all at once, so that the processor fetches it at the same time. Their hashes follow their words. */
-export function fetch(from: usize, to: usize, step: usize): void {
+/**
+ * Reads what storing some candidates will need, all at once, so that the processor fetches it at the same time. Notes with each the first entry
+ * that is empty or has its tag. An entry with another tag keeps it, so it does not matter how early that is read.
+ */
+export function fetch(from: usize, to: usize): void {
   let touched: u32 = 0
   if (KEPT) {
-    for (let at = from; at < to; at += step) touched ^= fetchPart(spread(load<u32>(at, STATE)))
+    for (let candidate = from; candidate < to; candidate += CANDIDATE) touched ^= fetchPart(spread(load<u32>(candidate, HASH)))
     fetched = touched
     return
   }
+  const table = index
+  const all = states
   const entries = entryCount
-  for (let at = from; at < to; at += step) {
-    const home = index + 4 * homeOf(load<u32>(at, STATE), entries)
+  const numbers = entries + claimCount
+  const shift = ctz(tagOf(1, entries))
+  for (let candidate = from; candidate < to; candidate += CANDIDATE) {
+    const home = table + 4 * homeOf(load<u32>(candidate, HASH), entries)
     // Looking for a free entry often leads into the next line of the processor's cache.
     touched ^= load<u32>(home) ^ load<u32>(home, 40)
   }
-  for (let at = from; at < to; at += step) {
-    const hash = load<u32>(at, STATE)
-    const entry = load<u32>(index + 4 * homeOf(hash, entries))
-    const id = (entry ^ tagOf(hash, entries)) - 1
-    if (entry !== 0 && id < entries) touched ^= load<u32>(states + <usize>id * STATE)
+  for (let candidate = from; candidate < to; candidate += CANDIDATE) {
+    const hash = load<u32>(candidate, HASH)
+    let at = homeOf(hash, entries)
+    while (true) {
+      const entry = load<u32>(table + 4 * at)
+      if (entry === 0) break
+      const id = (entry ^ (hash << shift)) - 1
+      if (id < numbers) {
+        touched ^= load<u32>(SHARED && id >= entries ? candidateOf(id - entries) : all + <usize>id * STATE)
+        break
+      }
+      at = after(at, entries)
+    }
+    store<u32>(candidate, at, ENTRY)
   }
   fetched = touched
 }
@@ -109,8 +127,9 @@ function numberIn(state: usize, hash: u32): i32 {
  * elsewhere, this is the number of a new state only: of any other, it is known that it is there, but not where.
  *
  * Most of the time is spent here. So it searches by itself instead of by `numberIn`, in copies of the variables that say where things are.
+ * @param first the entry from which it is looked for
  */
-export function put(state: usize, hash: u32, all: usize, table: usize, entries: u32): u32 {
+export function put(state: usize, hash: u32, first: u32, all: usize, table: usize, entries: u32): u32 {
   const w0 = load<u32>(state)
   const w1 = load<u32>(state, 4)
   const w2 = thirdOf(state)
@@ -119,7 +138,7 @@ export function put(state: usize, hash: u32, all: usize, table: usize, entries: 
     if (enterPart(spread(hash), w1, w2, w3, true)) return 0
   } else {
     const tag = tagOf(hash, entries)
-    let at = homeOf(hash, entries)
+    let at = first
     while (true) {
       const entry = load<u32>(table + 4 * at)
       if (entry === 0) break
@@ -160,7 +179,9 @@ function keyOf(state: usize): usize {
 }
 
 export function add(state: usize): u32 {
-  return isBySymmetry() ? putOrbit(state, keyOf(state)) : put(state, hashAt(state), KEPT ? found : states, index, entryCount)
+  if (isBySymmetry()) return putOrbit(state, keyOf(state))
+  const hash = hashAt(state)
+  return put(state, hash, homeOf(hash, entryCount), KEPT ? found : states, index, entryCount)
 }
 
 /** Whether a state that is kept elsewhere is known, which it is from now on if `isKept`. */

@@ -6,17 +6,15 @@
 
 import { indexRange } from './claims'
 import { addCounts } from './counts'
-import { heads, parents, scratch, workIn } from './places'
+import { heads, PLACE, parents, rounds, scratch, workIn } from './places'
 import {
   abandon,
   expandRound,
   numberRound,
-  PLACE,
   placeOf,
   RESERVED,
   RESERVED_MAX,
   roundIn,
-  rounds,
   SharedRound,
   SLEEP,
   sleepAfterRound,
@@ -27,7 +25,6 @@ import { appendSleep, asleep, learnCommuting, passSleep, sleepAt } from './sleep
 import { clearIndex, move, resize, size } from './states'
 import { learn, tell } from './told'
 
-export { PLACE, rounds } from './rounds'
 export * from './search'
 
 /** The number of this thread and of its team, and how many places each thread has. */
