@@ -13,6 +13,7 @@ import { HeldStates } from './held-states.ts'
 import { canLeaveStates, JournalRecorder } from './journal.ts'
 import { statesExpected } from './outlook.ts'
 import { judgeSteps, judgeTerminal, PerState, ProgressTimer, progressOf, type Search, type SearchRun } from './search.ts'
+import { StateBlocks } from './state-blocks.ts'
 
 export function* bfs(search: Search): SearchRun {
   const { space, judge, findings, limits, journal } = search
@@ -55,7 +56,7 @@ export function* bfs(search: Search): SearchRun {
   // The compiled loop knows orbits only as it knows states that are kept elsewhere, and nothing of other states that are alike.
   const held = orbits !== null && journal === undefined ? new HeldStates() : null
   const mayLeave = journal?.store !== undefined && canLeaveStates(space.machine.program, workers)
-  const store = mayLeave ? recorder : held && new JournalRecorder(search, { saved: null, save: () => {}, store: held }, parents)
+  const store = mayLeave ? recorder?.states : held && new StateBlocks(space, parents, held)
   const isCompilable = orbits === null ? space.table instanceof StateTable : store !== null
   const compile = (): CompiledSearch | null =>
     CompiledSearch.of(
@@ -82,7 +83,7 @@ export function* bfs(search: Search): SearchRun {
 
   if (journal?.saved)
     recorder?.restore(journal.saved, () => {
-      if (mayLeave && isCompilable && recorder.size >= tuning.from) compiled = compile()
+      if (mayLeave && isCompilable && recorder.states.size >= tuning.from) compiled = compile()
       return space.table.size > 0
     })
   let levelEnd = levels.reduce((sum, states) => sum + states, 0)

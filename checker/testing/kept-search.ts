@@ -3,45 +3,37 @@ import omit from 'lodash/omit.js'
 import { check } from '../check.ts'
 import type { Model } from '../language/model.ts'
 import type { CheckOptions, CheckResult } from '../result.ts'
-import { type Checkpoint, type Journal, type JournalStates, type JournalStore, saving } from '../search/journal.ts'
+import { HeldStates } from '../search/held-states.ts'
+import { type Checkpoint, type Journal, saving } from '../search/journal.ts'
+import type { JournalStates, JournalStore } from '../search/state-blocks.ts'
 
 /** Keeps a search as a file would: what has to become text is text. */
-export class KeptSearch implements Journal, JournalStore {
-  readonly #states: JournalStates[] = []
+export class KeptSearch extends HeldStates implements Journal {
   #checkpoint: string | null = null
   #counted = 0
   /** Where the states may stay. */
   readonly store?: JournalStore
 
   constructor(hasStore = false) {
+    super()
     if (hasStore) this.store = this
   }
 
   get saved(): Journal['saved'] {
     if (this.#checkpoint === null) return null
     // What was added after the last checkpoint is lost.
-    this.#states.length = this.#counted
-    return { checkpoint: JSON.parse(this.#checkpoint) as Checkpoint, states: [...this.#states] }
+    this.blocks.length = this.#counted
+    return { checkpoint: JSON.parse(this.#checkpoint) as Checkpoint, states: [...this.blocks] }
   }
 
   save(states: Iterable<JournalStates>, checkpoint: Checkpoint): void {
     for (const some of states) this.add(some)
     this.#checkpoint = JSON.stringify(checkpoint)
-    this.#counted = this.#states.length
+    this.#counted = this.blocks.length
   }
 
-  add({ values, ...some }: JournalStates): void {
-    this.#states.push({ ...some, values: JSON.parse(JSON.stringify(values)) as typeof values })
-  }
-
-  readWords(block: number, from: number, to: Int32Array): void {
-    const { words, parents } = this.#states[block] as JournalStates
-    const start = (from * words.length) / parents.length
-    to.set(words.subarray(start, start + to.length))
-  }
-
-  readParents(block: number, from: number, to: Int32Array): void {
-    to.set((this.#states[block] as JournalStates).parents.subarray(from, from + to.length))
+  override add({ values, ...some }: JournalStates): void {
+    super.add({ ...some, values: JSON.parse(JSON.stringify(values)) as typeof values })
   }
 }
 
