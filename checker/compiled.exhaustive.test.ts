@@ -7,15 +7,12 @@
 import { readFileSync } from 'node:fs'
 import fc from 'fast-check'
 import omit from 'lodash/omit.js'
-import sum from 'lodash/sum.js'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { isUserError } from '../core/errors.ts'
 import { effort, isThorough } from '../core/testing/effort.ts'
 import { check } from './check.ts'
 import { CompiledStates } from './engine/compiled/compiled-states.ts'
-import { Helpers } from './engine/compiled/helpers.ts'
 import { KeptStates } from './engine/compiled/kept-states.ts'
-import type { SharedRun } from './engine/compiled/pace.ts'
 import { compileSearch, sourceDigest } from './engine/compiled/testing/compile.ts'
 import { tuning } from './engine/compiled/tuning.ts'
 import { dividing } from './engine/groups.ts'
@@ -218,12 +215,15 @@ it('leaves states in which a word has all its bits set to the first thread', () 
     }),
     properties: (on) => ({ all: on.sometimes('all are raised', (s) => s.flag.every((isRaised) => isRaised)) }),
   })
-  const shared = vi.spyOn(Helpers.prototype, 'explore')
-  const found = explored(flags, { ...byOthers, workers: 3, roundStates: 7 }, 10_000)
+  const made = vi.spyOn(CompiledStates, 'of')
+  const found = explored(flags, { ...byOthers, workers: 3, roundStates: 7, hasSleepSets: false }, 10_000)
+  const { module, size } = made.mock.results.map(({ value }) => value).at(-1) as CompiledStates
+  made.mockRestore()
+  const firstAndLast = () => [0, size - 1].map((state) => module.expand(state, state + 1))
+  expect(firstAndLast()).toEqual([1, 1])
+  module.canAsk.value = 0
+  expect(firstAndLast()).toEqual([1, 0])
   expect(found).toEqual({ ...explored(flags, inJavaScript, 10_000), isCompiled: true })
-  const runs = shared.mock.results.map(({ value }) => value as SharedRun)
-  expect(sum(runs.map(({ from, reached }) => reached - from))).toBeGreaterThan(2 ** 11)
-  shared.mockRestore()
 })
 
 it('goes on with the sleep sets of many outcomes where states are packed anew', () => {

@@ -6,7 +6,8 @@ export class HeldStates implements JournalStore {
   protected readonly blocks: JournalStates[] = []
 
   add(states: JournalStates): void {
-    this.blocks.push(states)
+    // The machine has the values.
+    this.blocks.push({ ...states, values: [] })
     this.bytes += states.words.byteLength + states.parents.byteLength
   }
 

@@ -33,7 +33,7 @@ export class KeptSearch extends HeldStates implements Journal {
   }
 
   override add({ values, ...some }: JournalStates): void {
-    super.add({ ...some, values: JSON.parse(JSON.stringify(values)) as typeof values })
+    this.blocks.push({ ...some, values: JSON.parse(JSON.stringify(values)) as typeof values })
   }
 }
 

@@ -104,6 +104,7 @@ export class Knowledge implements EngineQuestions {
     module.bounded.value = this.#bounded?.address ?? 0
     module.hasEnds.value = check.done === null ? 0 : 1
     module.actionWords.value = actionWords
+    module.canAsk.value = 1
     module.enabled.value = this.#enabled[0] as number
     module.enabledApart.value = 4 * enabledWords
     module.countersApart.value = 4 * countersApart

@@ -70,6 +70,7 @@ export interface Exports extends IndexWork {
   readonly bounded: Variable
   readonly hasEnds: Variable
   readonly actionWords: Variable
+  readonly canAsk: Variable
   readonly enabled: Variable
   readonly enabledApart: Variable
   readonly countersApart: Variable

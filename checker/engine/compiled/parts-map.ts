@@ -10,7 +10,7 @@ import type { CompiledMemory } from './memory.ts'
 /** Words of a field in memory, see `FIELD` in `assembly/maps.ts`. */
 const fieldWords = 5
 const keyWords = 4
-/** One bit of each word stays free, so that no part of a key is all ones. */
+/** One bit of each word stays free, so that no word of a key is all ones, which stands for blank. */
 const keyBits = 31
 /** Before the entries: where the fields start, where those of the last two words do, and where they end. */
 const noFields: Int32Array = new Int32Array(3)

@@ -14,6 +14,7 @@ export const EMPTY: usize = 1
 /**
  * For a candidate that was fetched. Nearly all of them need no more than one look at their entry.
  * @param number what an entry says that stands for the candidate, without its tag
+ * @param shift what makes a tag of a hash
  * @returns `KNOWN`, `EMPTY`, or the candidate that has lost its claim to this one
  */
 export function claim(candidate: usize, number: u32, shift: u32): usize {
@@ -35,7 +36,7 @@ export function claim(candidate: usize, number: u32, shift: u32): usize {
   return contest(candidate, number, tag, at)
 }
 
-/** The same in every case. */
+/** The general case of `claim`, from this entry on. */
 function contest(candidate: usize, number: u32, tag: u32, first: u32): usize {
   const entries = entryCount
   const w0 = load<u32>(candidate)

@@ -27,8 +27,8 @@ export function headAt(heads: usize, number: u32): Expansion {
 }
 
 // Of a candidate, a successor that may be new: its words, their hash, and the step; or the outcome, and the set of those that need not be taken there
-// if they commute with it. Then the entry of the index from which it is looked for. With several threads, the address of the entry that it holds, or 0,
-// takes the place of that, and the number of its parent follows.
+// if they commute with it. `fetch` adds the entry of the index from which it is looked for. With several threads, `claim` replaces that by the address
+// of the entry that it holds, or 0, and the number of its parent follows.
 export const HASH: usize = STATE
 export const TAKEN: usize = STATE + 4
 export const EARLIER: usize = STATE + 8

@@ -17,7 +17,7 @@ const FIELD: usize = 20
 
 const BLANK: u32 = u32.MAX_VALUE
 
-/** Whether a masked map may have a blank word in its key for a state. The keys of other maps never have one. */
+/** Whether a masked map may have a blank word in its key for a state. The keys of other maps have none, see `keyBits` in `parts-map.ts`. */
 export function hasBlank(a: u32, b: u32, c: u32, d: u32): bool {
   return a === BLANK || b === BLANK || c === BLANK || d === BLANK
 }
@@ -75,12 +75,17 @@ export function findParts(map: usize, state: usize): u32 {
   const high = keyOf(middle, load<usize>(block, 8), state)
   if (high === u64.MAX_VALUE) return 0
   const mask = load<u32>(block, 12)
-  const sum = <u32>low * 0x9e3779b1 + <u32>(low >> 32) * 0x85ebca6b + <u32>high * 0xc2b2ae35 + <u32>(high >> 32) * 0x27d4eb2f
+  const a = <u32>low
+  const b = <u32>(low >> 32)
+  const c = <u32>high
+  const d = <u32>(high >> 32)
+  const sum = a * 0x9e3779b1 + b * 0x85ebca6b + c * 0xc2b2ae35 + d * 0x27d4eb2f
   let at = (sum ^ (sum >>> 16)) & mask
   while (true) {
     const entry = block + 16 + <usize>at * 20
     const value = load<u32>(entry, 16)
-    if (value === 0 || (load<u64>(entry) === low && load<u64>(entry, 8) === high)) return value
+    if (value === 0 || (load<u32>(entry) === a && load<u32>(entry, 4) === b && load<u32>(entry, 8) === c && load<u32>(entry, 12) === d))
+      return value
     at = (at + 1) & mask
   }
 }

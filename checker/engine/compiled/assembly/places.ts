@@ -13,8 +13,8 @@ export let bounded: usize = 0
 /** Whether the model says where it may end. */
 export let hasEnds: u32 = 0
 export let actionWords: u32 = 0
-/** Whether what is known is only ever added to by the questions of this instance. */
-export let isWriter = true
+/** Only the instance that asks the host is safe from meeting an answer that is half written. */
+export let canAsk: u32 = 0
 
 // Of a part of the successors: its map, or where its arguments are taken from: a table by value, its length, and the slot's word, shift and mask; and how
 // often it was looked up there.
@@ -55,13 +55,11 @@ export function setParts(first: usize, end: usize, words: u32): void {
   actionWords = words
 }
 
-/** For an instance that reads what another one has asked for. */
 export function setAnswers(ofOperations: usize, ofProperties: usize, ofBoundary: usize, ends: u32): void {
   operations = ofOperations
   judged = ofProperties
   bounded = ofBoundary
   hasEnds = ends
-  isWriter = false
 }
 
 export function setRound(

@@ -9,7 +9,7 @@ import { fourthOf, STATE, thirdOf, writeState } from './packed'
 import { candidates, claimOf, countLookupsIn, heads, lists, PART, PLACE, parents, parts, partsEnd, rounds, steps, workIn } from './places'
 import { expandInto, firstUnjudged, isFinding } from './search'
 import { asleep, asleepNext, commuting, markIn, noteSleep, outcomes, passSleep, sleepAt, sleepFrom, sleepIn, wanted } from './sleep'
-import { entryCount, fetch, states, tagOf } from './states'
+import { entryCount, fetch, keepLoads, states, tagOf } from './states'
 
 export class SharedRound {
   /** Its number, and how far it has come, see `together.ts`. */
@@ -207,8 +207,9 @@ export function storeRound(round: SharedRound): void {
     store<usize>(parents + 4 * <usize>(id - round.first), at)
     if (id++ >= sleepFrom) noteSleep(at, parentOf(at, round))
   }
-  // In place of `atomic.fence`, which the compiler fails on: whoever finds a number in the index must find its state.
-  atomic.add<u32>(place, 0)
+  // Whoever finds a number in the index must find its state. The compiler fails on `atomic.fence`; processors let nothing pass these two either.
+  atomic.store<u32>(place, 0)
+  keepLoads(atomic.load<u32>(place))
   for (let winner = parents, one = round.first; one < id; winner += 4, one++) {
     const at = load<usize>(winner)
     confirm(at, one)

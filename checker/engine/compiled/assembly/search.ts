@@ -13,10 +13,10 @@ import { fourthOf, STATE, thirdOf, writeState } from './packed'
 import {
   actionWords,
   bounded,
+  canAsk,
   candidates,
   hasEnds,
   heads,
-  isWriter,
   judged,
   LIST,
   lists,
@@ -83,7 +83,7 @@ export function expandInto(from: u32, to: u32, first: Expansion, firstCandidate:
     const s1 = load<u32>(state, 4)
     const s2 = thirdOf(state)
     const s3 = fourthOf(state)
-    if (SHARED && hasBlank(s0, s1, s2, s3) && !isWriter) return id - from
+    if (SHARED && hasBlank(s0, s1, s2, s3) && canAsk === 0) return id - from
     const mark = id + 1
     const isFirst = id === from
     let count: u32 = 0

@@ -67,7 +67,7 @@ export function numberAt(place: usize): u32 {
 
 /**
  * Reads what storing some candidates will need, all at once, so that the processor fetches it at the same time. Notes with each the first entry
- * that is empty or has its tag. An entry with another tag keeps it, so it does not matter how early that is read.
+ * that is empty or has its tag. Tags never change, so no other thread can put its state before that one.
  */
 export function fetch(from: usize, to: usize): void {
   let touched: u32 = 0
