@@ -2,6 +2,7 @@
  * What several threads gain. Two cores are seldom worth twice as much as one, since they share memory and caches: so two threads are held against two
  * searches at once, which share nothing else. Everything is measured in turn, and medians are told.
  */
+import { existsSync, readFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { child, childLater } from './child.ts'
 import type { Measurement } from './measure.ts'
@@ -17,6 +18,8 @@ export interface WorkersFigures {
   /** What two threads get done, as a share of what these do: the median, and that of each turn. */
   readonly share: number
   readonly shares: readonly number[]
+  /** For how long, in all turns, the host of a virtual machine kept cores from it. A thread then holds up the other; a search does not. */
+  readonly stolenSeconds: number | null
 }
 
 export async function benchWorkers(smoke: boolean, turns: number = smoke ? 1 : 9): Promise<WorkersFigures[]> {
@@ -29,11 +32,12 @@ export async function benchWorkers(smoke: boolean, turns: number = smoke ? 1 : 9
       threads.map(({ workers, seconds, cpuSeconds }) => [title, `${workers}`, seconds.toFixed(2), cpuSeconds.toFixed(2)]),
     ),
   )
-  for (const { title, pairSeconds, share, shares } of figures) {
+  for (const { title, pairSeconds, share, shares, stolenSeconds } of figures) {
     const range = `${Math.min(...shares).toFixed(2)} to ${Math.max(...shares).toFixed(2)}`
     console.log(
       `${title}: two searches at once take ${pairSeconds.toFixed(2)} s; two workers get ${share.toFixed(2)} of that done (${range}).`,
     )
+    if (stolenSeconds) console.log(`  The host took cores away for ${stolenSeconds.toFixed(1)} s in all (steal time).`)
   }
   return figures
 }
@@ -45,6 +49,7 @@ async function measure(workload: string, smoke: boolean, turns: number): Promise
   const argsOf = (workers: number): string[] => [workload, 'engine', `${smoke}`, `${workers}`]
   const runs: Measurement[][] = counts.map(() => [])
   const pairs: number[] = []
+  const stolenBefore = stolen()
   for (let turn = 0; turn < turns; turn++) {
     for (const [i, workers] of counts.entries()) runs[i]?.push(child('measure.ts', argsOf(workers)))
     const [one, other] = await Promise.all([
@@ -59,5 +64,13 @@ async function measure(workload: string, smoke: boolean, turns: number): Promise
     seconds: median(each.map(({ seconds }) => seconds)),
     cpuSeconds: median(each.map(({ cpuSeconds }) => cpuSeconds)),
   }))
-  return { title, threads, pairSeconds: median(pairs), share: median(shares), shares }
+  const stolenSeconds = stolenBefore === null ? null : (stolen() as number) - stolenBefore
+  return { title, threads, pairSeconds: median(pairs), share: median(shares), shares, stolenSeconds }
+}
+
+/** Seconds of steal time since the machine started, where Linux tells them. */
+function stolen(): number | null {
+  if (!existsSync('/proc/stat')) return null
+  const [, , , , , , , , hundredths] = readFileSync('/proc/stat', 'utf8').split(/\s+/, 9)
+  return Number(hundredths) / 100
 }
