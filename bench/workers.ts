@@ -18,7 +18,7 @@ export interface WorkersFigures {
   /** What two threads get done, as a share of what these do: the median, and that of each turn. */
   readonly share: number
   readonly shares: readonly number[]
-  /** For how long, in all turns, the host of a virtual machine kept cores from it. A thread then holds up the other; a search does not. */
+  /** Steal time in all turns. It costs two threads more than two searches, since one holds up the other. */
   readonly stolenSeconds: number | null
 }
 

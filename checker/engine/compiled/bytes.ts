@@ -1,4 +1,4 @@
-/** The search in WebAssembly, for states of so many words. `npm run build` writes it, from the source 81fdce6dbd60267556f8bbb725711c7b20fe28012b9f06638c1c00a7a1d01bb2. */
+/** The search in WebAssembly, for states of so many words. `npm run build` writes it, from the source 938a99d927a127732a3b935c43569e81241f9fecd166d068a567cd7c0165cd9f. */
 
 /** `assembly/search.ts`, for one thread. */
 export const bytes: Readonly<Record<number, string>> = {

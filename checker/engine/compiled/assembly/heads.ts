@@ -33,6 +33,6 @@ export const HASH: usize = STATE
 export const TAKEN: usize = STATE + 4
 export const EARLIER: usize = STATE + 8
 export const ENTRY: usize = STATE + 16
-export const HELD: usize = ENTRY
+export const HELD: usize = STATE + 16
 export const PARENT: usize = STATE + 20
 export const CANDIDATE: usize = STATE + (SHARED ? 24 : KEPT ? 16 : 20)

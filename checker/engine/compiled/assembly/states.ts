@@ -126,7 +126,7 @@ function numberIn(state: usize, hash: u32): i32 {
  * The number of the state at an address, which has this hash. It is new if `size` has grown; there must be room for it. Where states are kept
  * elsewhere, this is the number of a new state only: of any other, it is known that it is there, but not where.
  *
- * Most of the time is spent here. So it searches by itself instead of by `numberIn`, in copies of the variables that say where things are.
+ * It runs for every candidate. So it searches by itself instead of by `numberIn`, in copies of the variables that say where things are.
  * @param first the entry from which it is looked for
  */
 export function put(state: usize, hash: u32, first: u32, all: usize, table: usize, entries: u32): u32 {
