@@ -32,8 +32,6 @@ export interface CompiledCheck extends StateCheck {
 
 /** How many states are expanded before the search may look at its limits: by one thread, and at most by each of several. */
 const sliceStates = { alone: 2 ** 14, each: 2 ** 16 }
-/** A slice has at most this share of all states, since the room of its sleep sets is only used again after it. */
-const sliceShare = 1 / 16
 
 export class CompiledSearch {
   /** Successors that were generated, and states without any, in all runs. */
@@ -106,11 +104,11 @@ export class CompiledSearch {
     const states = this.#ready()
     if (states === null) return 0
     const threads = this.#helpersAt(head, states) === null ? 0 : this.workers
-    const slice = Math.min(Math.floor(sliceShare * states.size), threads * sliceStates.each)
-    const to = Math.min(end, head + Math.max(slice, sliceStates.alone))
+    // At the same states for any number of threads, so that sleep sets take the same room, and the index grows in the same steps.
+    const tidyAt = this.#sleepOf(states).tidy(head)
+    const to = Math.min(end, tidyAt, head + Math.max(threads * sliceStates.each, sliceStates.alone))
     const most = Math.min(sizeMax, 2 ** 32 - 1)
     this.#hasFound = false
-    this.#sleepOf(states).tidy()
     let next = head
     while (next < to && !this.#hasFound) {
       this.#sleep?.measure()

@@ -214,8 +214,7 @@ export class CompiledStates extends LoopStates<IndexedPlaces> {
     this.#first = first
     module.states.value = first
     module.entryCount.value = this.#entries
-    work.clearIndex(0, this.#entries)
-    work.indexStates(0, this.size)
+    work.indexStates()
   }
 }
 

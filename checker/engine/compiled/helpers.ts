@@ -12,7 +12,7 @@ import type { SharedRun } from './pace.ts'
 import { tuning } from './tuning.ts'
 
 const workersMax = 64
-/** A thread takes about 8 MB. There is one at most for so much memory, so that they take little of it from the states. */
+/** A thread takes 8 to 16 MB. There is one at most for so much memory, so that they take little of it from the states. */
 const bytesPerWorker = 2 ** 27
 /** For more bytes of parts than these, there is no room in the place of a round. */
 const partsMax = 2 ** 16
@@ -31,9 +31,9 @@ export function workersWithin(bytes: number, asked: number): number {
   return clamp(Math.floor(bytes / bytesPerWorker), 1, Math.min(asked, workersMax))
 }
 
-/** How many rounds each of so many threads can have at hand; all together at most `AT_HAND_MAX`. */
+/** How many rounds each of so many threads can have at hand: all together `AT_HAND_MAX`, so that they go on for long while one has lost its core. */
 export function placesEach(workers: number): number {
-  return clamp(Math.floor(256 / workers), 1, 16)
+  return Math.floor(256 / workers)
 }
 
 const unknown = (): number => 0
@@ -190,14 +190,10 @@ export class Helpers implements IndexWork {
       }
   }
 
-  clearIndex(from: number, to: number): void {
-    this.#module.openClearing(from, to)
+  indexStates(): void {
+    this.#module.openIndexing(Math.min(this.#threads.length + 1, availableParallelism()))
     this.#finish()
-  }
-
-  indexStates(_from: 0, to: number): void {
-    this.#module.openIndexing(to, Math.min(this.#threads.length + 1, availableParallelism()))
-    this.#finish()
+    this.#module.closeIndexing()
   }
 
   end(): void {

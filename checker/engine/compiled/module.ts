@@ -43,8 +43,7 @@ export interface KeptQuestions extends EngineQuestions {
 /** What makes a larger index. */
 export interface IndexWork {
   move(to: Address, from: Address, bytes: number): void
-  clearIndex(from: number, to: number): void
-  indexStates(from: 0, to: number): void
+  indexStates(): void
 }
 
 export interface Exports extends IndexWork {
@@ -131,8 +130,8 @@ export interface VisitedExports {
 /** What the module for several threads has besides, see `assembly/together.ts`. */
 export interface SharedExports extends Exports {
   open(from: number, to: number, each: number, sizeMax: number, room: number, roomMax: number): void
-  openClearing(from: number, to: number): void
-  openIndexing(states: number, ranges: number): void
+  openIndexing(ranges: number): void
+  closeIndexing(): void
   openMoving(to: Address, from: Address, bytes: number): void
   numberNext(): number
   acceptNext(): number

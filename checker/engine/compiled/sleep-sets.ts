@@ -3,14 +3,15 @@ import type { LoopStates } from './compiled-states.ts'
 import type { Places } from './memory.ts'
 import { tuning } from './tuning.ts'
 
-/** The queue is moved back when what has been read is this share of what has not. */
-const readMax = 1 / 8
+/** The queue is moved back when the sets of this share of all states have been read, and at least so many. */
+const read = { share: 1 / 24, least: 2 ** 14 }
 /** Instead of the first state that has a sleep set. */
 const none = -1
 
 export class SleepSets {
   readonly #states: LoopStates
   readonly #places: Places
+  #tidyAt = 0
 
   /** The states that are known by now have none. */
   constructor(states: LoopStates) {
@@ -37,19 +38,24 @@ export class SleepSets {
     states.sleepBytes = Math.max(states.sleepBytes, (states.module.asleepNext.value >>> 0) - this.#places.sleep)
   }
 
-  /** Uses the room again of those that were read or dropped. No other thread may be at work. */
-  tidy(): void {
-    const { module } = this.#states
+  /**
+   * Uses the room again of those that were read or dropped. No other thread may be at work.
+   * @param head the next state to be expanded
+   * @returns the state at which it is time for that again
+   */
+  tidy(head: number): number {
+    const { module, size } = this.#states
+    this.measure()
+    if (module.sleepFrom.value === none) this.#begin()
+    if (head < this.#tidyAt) return this.#tidyAt
     const { sleep } = this.#places
     const front = module.asleep.value >>> 0
     const waiting = (module.asleepNext.value >>> 0) - front
-    this.measure()
-    if (module.sleepFrom.value === none) this.#begin()
-    else if (front - sleep > readMax * waiting) {
-      module.move(sleep, front, waiting)
-      module.asleep.value = sleep
-      module.asleepNext.value = sleep + waiting
-    }
+    module.move(sleep, front, waiting)
+    module.asleep.value = sleep
+    module.asleepNext.value = sleep + waiting
+    this.#tidyAt = head + Math.max(read.least, Math.ceil(read.share * size))
+    return this.#tidyAt
   }
 
   #begin(): void {

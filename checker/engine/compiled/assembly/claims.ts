@@ -3,9 +3,10 @@
  * same state, the first in the order of the search keeps it, whichever came first in time. So the same ones are new as with one thread.
  */
 import { ENTRY, HASH, HELD, PARENT } from './heads'
+import { indexState } from './indexing'
 import { fourthOf, isAt, STATE, thirdOf } from './packed'
 import { candidateOf } from './places'
-import { after, claimCount, entryCount, hashAt, homeOf, index, indexStates, keepLoads, numberAt, states, tagOf } from './states'
+import { after, claimCount, entryCount, index, numberAt, states, tagOf } from './states'
 
 /** What `claim` gives for a candidate that is not new, and for one that has taken the entry from no other. */
 export const KNOWN: usize = 0
@@ -94,36 +95,6 @@ export function confirm(candidate: usize, id: u32): void {
   store<u32>(load<usize>(candidate, HELD), tagOf(load<u32>(candidate, HASH), entryCount) | (id + 1))
 }
 
-/**
- * Fills one range of an empty index, while other threads fill the others. Hashing all states once for each range costs less than fetching entries from
- * the caches of other cores. An entry can be pushed into the next range, so it is written atomically.
- * @param pairs room for hashes and numbers, 512 bytes for each range
- */
-export function indexRange(count: u32, range: u32, ranges: u32, pairs: usize): void {
-  const table = index
-  const all = states
-  const entries = entryCount
-  const shift = ctz(tagOf(1, entries))
-  let touched: u32 = 0
-  for (let id: u32 = 0; id < count; ) {
-    let end = pairs
-    for (const last = min(count, id + 64 * ranges); id < last; id++) {
-      const hash = hashAt(all + <usize>id * STATE)
-      store<u32>(end, hash)
-      store<u32>(end, id, 4)
-      end += select<usize>(8, 0, homeOf(hash, ranges) === range)
-    }
-    for (let pair = pairs; pair < end; pair += 8) touched ^= load<u32>(table + 4 * homeOf(load<u32>(pair), entries))
-    for (let pair = pairs; pair < end; pair += 8) {
-      const hash = load<u32>(pair)
-      const entry = (hash << shift) | (load<u32>(pair, 4) + 1)
-      let at = homeOf(hash, entries)
-      while (load<u32>(table + 4 * at) !== 0 || atomic.cmpxchg<u32>(table + 4 * at, 0, entry) !== 0) at = after(at, entries)
-    }
-  }
-  keepLoads(touched)
-}
-
 /** Takes back the claim of a candidate, if it is still there. No other thread may be at work. */
 export function withdraw(candidate: usize): void {
   const address = load<usize>(candidate, HELD)
@@ -132,6 +103,6 @@ export function withdraw(candidate: usize): void {
   for (let at = <u32>((address - index) >> 2); load<u32>(index + 4 * at) !== 0; at = after(at, entryCount)) {
     const id = numberAt(index + 4 * at)
     store<u32>(index + 4 * at, 0)
-    if (id < entryCount) indexStates(id, id + 1)
+    if (id < entryCount) indexState(id)
   }
 }

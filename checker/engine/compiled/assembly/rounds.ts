@@ -29,6 +29,9 @@ export class SharedRound {
   listsEnd: usize = 0
   /** How many candidates it has. */
   reserved: u32 = 0
+  /** How many of its states are left out, and how much had been learned when they were last tried. */
+  leftOut: u32 = 0
+  learned: u32 = 0
   /** Whether nothing has to be asked. */
   isPlain: bool = false
   /** Whether something was found in its last state. */
@@ -59,10 +62,14 @@ export const SLEEP: usize = LOOKUPS + 2 ** 16
 /** How many states there would be if all candidates were new, and how many there may be. */
 export const RESERVED: usize = 512
 export const RESERVED_MAX: usize = 516
+/** How often the first thread has made up for states that were left out. */
+const LEARNED: usize = 576
 
 /** Stands for the number of successors of a state that was left out. */
 const UNKNOWN: u32 = u32.MAX_VALUE
 const NO_ROOM: i32 = -1
+/** A round is tried again where more than one of so many states is left out: these are likely to need the same few answers. */
+const RETRY: u32 = 32
 
 export function roundIn(place: usize): SharedRound {
   return changetype<SharedRound>(place + ROUND)
@@ -74,12 +81,9 @@ export function placeOf(round: SharedRound): usize {
 
 /** Expands states whose sleep sets are the next. Those of which something is not known are left out. */
 export function expandRound(round: SharedRound, from: u32, to: u32): void {
-  const place = placeOf(round)
-  workIn(place)
-  markIn(place + MARKS)
-  countLookupsIn(place + LOOKUPS)
-  memory.fill(place + LOOKUPS, 0, partsEnd - parts)
-  round.lost = round.won = round.reserved = 0
+  workAt(round)
+  memory.fill(placeOf(round) + LOOKUPS, 0, partsEnd - parts)
+  round.lost = round.won = round.reserved = round.leftOut = 0
   round.from = from
   round.count = round.planned = to - from
   round.sleep = asleep
@@ -101,8 +105,38 @@ export function expandRound(round: SharedRound, from: u32, to: u32): void {
     const head = headAt(heads, id - from)
     head.successors = UNKNOWN
     head.sleepEnd = asleep
+    round.leftOut++
     round.isPlain = false
   }
+}
+
+export function isWorthRetrying(round: SharedRound): bool {
+  return RETRY * round.leftOut > round.count && round.learned !== atomic.load<u32>(LEARNED)
+}
+
+/** Tries the states again that were left out, so that less is left to the first thread. */
+export function retryRound(round: SharedRound): void {
+  const sleep = asleep
+  workAt(round)
+  for (let i: u32 = 0; i < round.count; i++) {
+    if (headAt(heads, i).successors !== UNKNOWN) continue
+    const done = makeUp(round, i)
+    if (done === NO_ROOM) {
+      round.count = i
+      break
+    }
+    round.leftOut -= done
+    i += done
+  }
+  sleepAt(sleep)
+}
+
+function workAt(round: SharedRound): void {
+  const place = placeOf(round)
+  workIn(place)
+  markIn(place + MARKS)
+  countLookupsIn(place + LOOKUPS)
+  round.learned = atomic.load<u32>(LEARNED)
 }
 
 /** Expands states as `expand` does, and claims their successors. Returns how many, or `NO_ROOM`. */
@@ -170,7 +204,7 @@ function review(round: SharedRound, sizeMax: u32): void {
   let id = round.first
   for (let i: u32 = 0; i < round.count; i++) {
     const head = headAt(heads, i)
-    if (head.successors === UNKNOWN && !makeUp(round, i)) {
+    if (head.successors === UNKNOWN && makeUp(round, i) <= 0) {
       round.count = i
       break
     }
@@ -183,14 +217,15 @@ function review(round: SharedRound, sizeMax: u32): void {
     if (round.isFinal) round.count = i + 1
   }
   round.won = round.found = id - round.first
+  if (round.leftOut > 0) atomic.add<u32>(LEARNED, 1)
 }
 
-/** Expands a state that was left out, and as many of those after it as need no question. Returns whether it could. */
-function makeUp(round: SharedRound, first: u32): bool {
+/** Expands a state that was left out, and as many of those after it as need no question. Returns how many, or `NO_ROOM`. */
+function makeUp(round: SharedRound, first: u32): i32 {
   let end = first + 1
   while (end < round.count && headAt(heads, end).successors === UNKNOWN) end++
   sleepAt(first === 0 ? round.sleep : headAt(heads, first - 1).sleepEnd)
-  return takeIn(round, round.from + first, round.from + end) > 0
+  return takeIn(round, round.from + first, round.from + end)
 }
 
 /** Stores the new states of a round that is numbered. Their parents and sleep sets stay in its place. */

@@ -38,6 +38,7 @@ import { entryCount, fetch, found, index, mixed, noteForm, put, putOrbit, size, 
 export * from './counts'
 export { beyond, beyondEnd, forms, imageCount, pieces } from './forms'
 export { CANDIDATE, HEAD } from './heads'
+export { indexStates } from './indexing'
 export * from './places'
 export * from './sleep'
 export * from './states'

@@ -202,32 +202,6 @@ export function move(to: usize, from: usize, bytes: usize): void {
   memory.copy(to, from, bytes)
 }
 
-/** Empties some entries of the index. */
-export function clearIndex(from: u32, to: u32): void {
-  memory.fill(index + 4 * <usize>from, 0, 4 * <usize>(to - from))
-}
-
-/** Enters some states into the index, which does not have them. No other thread may be at work. */
-export function indexStates(from: u32, to: u32): void {
-  const table = index
-  const all = states
-  const entries = entryCount
-  const shift = ctz(tagOf(1, entries))
-  let touched: u32 = 0
-  for (let id = from; id < to; ) {
-    const end = min(to, id + 64)
-    // Fetched together, since entering one has to wait for its place.
-    for (let one = id; one < end; one++) touched ^= load<u32>(table + 4 * homeOf(hashAt(all + <usize>one * STATE), entries))
-    for (; id < end; id++) {
-      const hash = hashAt(all + <usize>id * STATE)
-      let at = homeOf(hash, entries)
-      while (load<u32>(table + 4 * at) !== 0) at = after(at, entries)
-      store<u32>(table + 4 * at, (hash << shift) | (id + 1))
-    }
-  }
-  fetched = touched
-}
-
 /** Makes some states known, which are kept elsewhere. */
 export function enterAll(from: usize, count: u32): u32 {
   let touched: u32 = 0

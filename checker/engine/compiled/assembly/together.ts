@@ -4,16 +4,18 @@
  * them. There are no locks, and nobody waits for a round of another while it has a free place. The threads also make a larger index together.
  */
 
-import { indexRange } from './claims'
 import { addCounts } from './counts'
+import { indexPushed, indexRange } from './indexing'
 import { heads, PLACE, parents, rounds, scratch, workIn } from './places'
 import {
   abandon,
   expandRound,
+  isWorthRetrying,
   numberRound,
   placeOf,
   RESERVED,
   RESERVED_MAX,
+  retryRound,
   roundIn,
   SharedRound,
   SLEEP,
@@ -22,7 +24,7 @@ import {
   WANTED,
 } from './rounds'
 import { appendSleep, asleep, learnCommuting, passSleep, sleepAt } from './sleep'
-import { clearIndex, move, resize, size } from './states'
+import { move, resize, size } from './states'
 import { learn, tell } from './told'
 
 export * from './search'
@@ -54,7 +56,7 @@ const AT_HAND_MAX: u32 = 256
 
 class Stretch {
   task: u32 = 0
-  /** Its first round, and its states, entries, ranges or bytes: all, and those of one round. */
+  /** Its first round, and its states, ranges or bytes: all, and those of one round. */
   first: u32 = 0
   from: u32 = 0
   to: u32 = 0
@@ -66,20 +68,24 @@ class Stretch {
 }
 
 const EXPANDING: u32 = 0
-const CLEARING: u32 = 1
-const INDEXING: u32 = 2
-const MOVING: u32 = 3
+const INDEXING: u32 = 1
+const MOVING: u32 = 2
 
 // How far the round in a place has come.
 const FREE: u32 = 0
 const CLAIMED: u32 = 1
-const NUMBERED: u32 = 2
-const STORED: u32 = 3
+/** One thread has taken it to itself: its own to try again, or the first. */
+const SEIZED: u32 = 2
+const NUMBERED: u32 = 3
+const STORED: u32 = 4
+const STAGES: u32 = 8
 
 // Of the first thread: the next round to number and to accept, and the first that was not begun, once that is certain.
 let numbered: u32 = 0
 let accepted: u32 = 0
 let last: u32 = 0
+/** The first round that its thread may still try again. */
+let seized: u32 = 0
 let isShut = false
 /** The number of the next new state, and with how many the stretch ends. */
 let nextState: u32 = 0
@@ -95,6 +101,8 @@ export let reached: u32 = 0
 // Of the others: the stretch that they are in, and the state whose sleep set is the next.
 let lastStretch: u32 = u32.MAX_VALUE
 let passed: u32 = 0
+/** Its places from this one on are free. Most of them are needed only while another thread has lost its core. */
+let placesUsed: u32 = 0
 /** Counted from when the host sets it to 0. */
 export let expanded: u32 = 0
 
@@ -116,12 +124,18 @@ export function open(from: u32, to: u32, each: u32, states: u32, room: u32, room
   begin(EXPANDING, from, to, each, asleep)
 }
 
-export function openClearing(from: u32, to: u32): void {
-  begin(CLEARING, from, to, 2 ** 16, 0)
+export function openIndexing(ranges: u32): void {
+  store<u32>(pushed(), 0)
+  begin(INDEXING, 0, ranges, 1, size)
 }
 
-export function openIndexing(states: u32, ranges: u32): void {
-  begin(INDEXING, 0, ranges, 1, states)
+export function closeIndexing(): void {
+  indexPushed(pushed())
+}
+
+/** In the first place, which has no round while the index is made. */
+function pushed(): usize {
+  return rounds + SLEEP
 }
 
 /** For bytes that move to where none of them is. */
@@ -132,7 +146,7 @@ export function openMoving(to: usize, from: usize, bytes: u32): void {
 function begin(task: u32, from: u32, to: u32, each: u32, offset: usize): void {
   const next = stretch()
   tell(TOLD)
-  numbered = accepted = atomic.load<u32>(BEGUN)
+  seized = numbered = accepted = atomic.load<u32>(BEGUN)
   isShut = false
   next.task = task
   next.first = numbered
@@ -147,16 +161,17 @@ function begin(task: u32, from: u32, to: u32, each: u32, offset: usize): void {
 
 /** Numbers the next round, if it is ready. */
 export function numberNext(): bool {
-  if (isShut || !hasCome(numbered, CLAIMED)) return false
+  if (isShut || !seizeNext()) return false
   const round = roundOf(numbered)
   numberRound(round, nextState, sizeMax)
   workIn(own)
   nextState += round.found
-  if (round.isFinal || round.count < round.planned) {
+  const isBroken = round.isFinal || round.count < round.planned
+  advance(round, numbered++, NUMBERED)
+  if (isBroken) {
     broken = placeOf(round)
     shut()
   }
-  advance(round, numbered++, NUMBERED)
   ring(OTHERS_BELL)
   return true
 }
@@ -196,7 +211,9 @@ export function shut(): void {
 
 /** Whether nobody is at work, after `shut`. */
 export function isQuiet(): bool {
-  return accepted === numbered && atomic.load<u32>(ENDED) === atomic.load<u32>(BEGUN)
+  if (accepted !== numbered || atomic.load<u32>(ENDED) !== atomic.load<u32>(BEGUN)) return false
+  while (seized < last) if (!seizeNext()) return false
+  return true
 }
 
 /** Gives up the rounds that were not numbered, when all is quiet. Returns whether the stretch was broken off. */
@@ -211,22 +228,17 @@ export function close(): bool {
   return broken !== 0
 }
 
-/** Stores a round of this thread, or begins the next one. Returns whether there was anything to do. */
+/** Goes on with a round of this thread, or begins the next one. Returns whether there was anything to do. */
 export function work(): bool {
-  let free: usize = 0
+  while (placesUsed > 0 && stageIn(ownPlace(placesUsed - 1)) % STAGES === FREE) placesUsed--
   // The first of the places that are free, since that is most likely to be in the processor's caches.
-  for (let number = placesEach; number > 0; number--) {
-    const place = rounds + <usize>(thread * placesEach + number - 1) * PLACE
-    const stage = atomic.load<u32>(changetype<usize>(roundIn(place)))
-    if ((stage & 3) === FREE) free = place
-    if ((stage & 3) !== NUMBERED || atomic.load<u32>(TEAM) !== team) continue
-    learn(TOLD, thread)
-    storeRound(roundIn(place))
-    advance(roundIn(place), stage >>> 2, STORED)
-    ring(FIRST_BELL)
-    return true
+  let free = placesUsed
+  for (let number: u32 = 0; number < placesUsed; number++) {
+    const stage = stageIn(ownPlace(number))
+    if (stage % STAGES === FREE) free = min(free, number)
+    else if (goOn(roundIn(ownPlace(number)), stage)) return true
   }
-  if (free === 0) return false
+  if (free === placesEach) return false
   let number: u32
   do {
     number = atomic.load<u32>(BEGUN)
@@ -234,8 +246,22 @@ export function work(): bool {
     if (stretch().task === EXPANDING && atomic.load<u32>(RESERVED) > stretch().room) return false
   } while (atomic.cmpxchg<u32>(BEGUN, number, number + 1) !== number)
   learn(TOLD, thread)
-  perform(number, free)
+  placesUsed = max(placesUsed, free + 1)
+  perform(number, ownPlace(free))
   atomic.add<u32>(ENDED, 1)
+  ring(FIRST_BELL)
+  return true
+}
+
+/** Stores a round of this thread, or tries again what it has left out. Returns whether it was time for that. */
+function goOn(round: SharedRound, stage: u32): bool {
+  const isNumbered = stage % STAGES === NUMBERED
+  if (!(isNumbered || (stage % STAGES === CLAIMED && isWorthRetrying(round))) || atomic.load<u32>(TEAM) !== team) return false
+  if (!isNumbered && !seize(round, stage / STAGES)) return false
+  learn(TOLD, thread)
+  if (isNumbered) storeRound(round)
+  else retryRound(round)
+  advance(round, stage / STAGES, isNumbered ? STORED : CLAIMED)
   ring(FIRST_BELL)
   return true
 }
@@ -253,8 +279,7 @@ function perform(number: u32, place: usize): void {
   const now = stretch()
   const from = now.from + (number - now.first) * now.each
   const to = from + min(now.to - from, now.each)
-  if (now.task === CLEARING) clearIndex(from, to)
-  else if (now.task === INDEXING) indexRange(<u32>now.offset, from, now.to, place)
+  if (now.task === INDEXING) indexRange(<u32>now.offset, from, now.to, place, pushed())
   else if (now.task === MOVING) move(<usize>from + now.offset, from, to - from)
   else {
     if (now.first !== lastStretch) {
@@ -271,17 +296,36 @@ function perform(number: u32, place: usize): void {
   }
 }
 
+function ownPlace(number: u32): usize {
+  return rounds + <usize>(thread * placesEach + number) * PLACE
+}
+
+function stageIn(place: usize): u32 {
+  return atomic.load<u32>(changetype<usize>(roundIn(place)))
+}
+
 function roundOf(number: u32): SharedRound {
   return roundIn(atomic.load<usize>(AT_HAND + 4 * (number % AT_HAND_MAX)))
 }
 
 function hasCome(number: u32, stage: u32): bool {
-  const round = roundOf(number)
-  return placeOf(round) !== 0 && atomic.load<u32>(changetype<usize>(round)) === 4 * number + stage
+  const place = placeOf(roundOf(number))
+  return place !== 0 && stageIn(place) === STAGES * number + stage
+}
+
+function seizeNext(): bool {
+  if (!hasCome(seized, CLAIMED) || !seize(roundOf(seized), seized)) return false
+  seized++
+  return true
+}
+
+function seize(round: SharedRound, number: u32): bool {
+  const claimed = STAGES * number + CLAIMED
+  return atomic.cmpxchg<u32>(changetype<usize>(round), claimed, STAGES * number + SEIZED) === claimed
 }
 
 function advance(round: SharedRound, number: u32, stage: u32): void {
-  atomic.store<u32>(changetype<usize>(round), 4 * number + stage)
+  atomic.store<u32>(changetype<usize>(round), STAGES * number + stage)
 }
 
 function ring(bell: usize): void {
