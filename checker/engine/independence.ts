@@ -65,12 +65,12 @@ export class Independence {
   }
 
   commute(one: number, other: number): boolean {
-    const [a, b] = [this.#effectOf(one), this.#effectOf(other)]
+    const a = this.#effectOf(one)
+    const b = this.#effectOf(other)
     // Most are about different processes.
-    if (!a.slots.some((slot) => b.slots.includes(slot))) return true
+    if (!meet(a.slots, b.slots)) return true
     const valueOf = (argument: number): Json => this.#values.argumentValue(argument)
     if (disturbs(a, b, valueOf) || disturbs(b, a, valueOf)) return false
-    if (a.writes.some((slot) => b.writes.includes(slot))) return false
     return a.operations.every((x) => b.operations.every((y) => x.slot !== y.slot || swap(x, y)))
   }
 
@@ -107,10 +107,14 @@ function isSame(known: ObservedStep, instance: number, reads: readonly number[],
   return known.reads.every((probe, i) => probe === reads[i]) && sameRecord(known.done, done)
 }
 
-/** Whether what one does may change what the other reads, or on what it works. */
+function meet(slots: readonly number[], others: readonly number[]): boolean {
+  for (let i = 0; i < slots.length; i++) if (others.includes(slots[i] as number)) return true
+  return false
+}
+
+/** Whether what one does may change what the other reads or writes, or on what it works. */
 function disturbs({ writes, operations }: InstanceEffect, other: InstanceEffect, valueOf: (argument: number) => Json): boolean {
-  const touched = [...other.reads.map(({ slot }) => slot), ...other.operations.map(({ slot }) => slot), other.taken?.slot]
-  if (writes.some((slot) => touched.includes(slot))) return true
+  if (meet(writes, other.slots)) return true
   return operations.some((operation) => {
     const { taken, reads } = other
     if (taken?.slot === operation.slot && !keeps(operation, taken.element)) return true

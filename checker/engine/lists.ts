@@ -117,7 +117,7 @@ export class SuccessorLists {
   /** The positions of a list's entries. */
   positions(list: number): number[] {
     const found: number[] = []
-    for (let at = list + this.header; at < (this.data[list] as number); at = this.#next(at)) found.push(at)
+    for (let at = list + this.header; at < (this.data[list] as number); at = this.after(at)) found.push(at)
     return found
   }
 
@@ -136,7 +136,8 @@ export class SuccessorLists {
     return this.data[at + 2] as number
   }
 
-  #next(at: number): number {
+  /** Where the entry at this position ends. */
+  after(at: number): number {
     const { data } = this
     const operations = at + entryHead + 1 + 2 * (data[at + entryHead] as number)
     return operations + 1 + 2 * (data[operations] as number)

@@ -1,4 +1,4 @@
-/** The search in WebAssembly, for states of so many words. `npm run build` writes it, from the source c094c48ca6d594a22ccff8e7de97d912942fea92f91d14ab03c14a597e74a926. */
+/** The search in WebAssembly, for states of so many words. `npm run build` writes it, from the source 4dba0fd670b668067f629ffa3fb15826bedd623eff95a8bed152172e84514e2c. */
 
 /** `assembly/search.ts`, for one thread. */
 export const bytes: Readonly<Record<number, string>> = {

@@ -10,10 +10,11 @@ const blank = -1
 const factors = [0x9e3779b1, 0x85ebca6b, 0xc2b2ae35, 0x27d4eb2f]
 
 export class HashTable {
+  /** The words before the entries. */
+  head: Int32Array
   readonly #memory: CompiledMemory
   readonly #cell: number
   readonly #keyWords: number
-  #headWords: number
   #room = 0
   #size = 0
   /** The index of the first entry. */
@@ -23,71 +24,71 @@ export class HashTable {
     this.#memory = memory
     this.#cell = cell
     this.#keyWords = keyWords
-    this.#headWords = head.length
+    this.head = head
     this.begin(head)
   }
 
-  /** The words before the entries. */
-  get head(): Int32Array {
-    const start = this.#first - 1 - this.#headWords
-    return this.#memory.words.subarray(start, start + this.#headWords)
-  }
-
   /** Empties it, and gives it these words before the entries. */
-  begin(head: Int32Array, room: number = smallest): void {
-    const block = this.#memory.take(head.length + 1 + room * (this.#keyWords + 1))
-    const { words } = this.#memory
-    words.set(head, block >>> 2)
-    this.#headWords = head.length
-    this.#first = (block >>> 2) + head.length + 1
-    words[this.#first - 1] = room - 1
-    const width = this.#keyWords + 1
-    words.fill(blank, this.#first, this.#first + room * width)
-    for (let entry = 0; entry < room; entry++) words[this.#first + entry * width + this.#keyWords] = 0
-    this.#memory.publish(this.#cell, block)
-    this.#room = room
+  begin(head: Int32Array): void {
+    const block = this.#newBlock(head, smallest)
     this.#size = 0
+    this.#memory.publish(this.#cell, block)
   }
 
   set(key: Int32Array, value: number): void {
     if (2 * this.#size >= this.#room) this.#extend()
-    this.#insert(key, value)
+    const at = this.#enter(key, 0)
+    if (this.#memory.words[at] === 0) this.#size++
+    this.#memory.publish(4 * at, value)
   }
 
+  #newBlock(head: Int32Array, room: number): number {
+    const width = this.#keyWords + 1
+    const block = this.#memory.take(head.length + 1 + room * width)
+    const { words } = this.#memory
+    const first = (block >>> 2) + head.length + 1
+    words.set(head, block >>> 2)
+    words[first - 1] = room - 1
+    words.fill(blank, first, first + room * width)
+    for (let entry = 0; entry < room; entry++) words[first + entry * width + this.#keyWords] = 0
+    this.head = head
+    this.#first = first
+    this.#room = room
+    return block
+  }
+
+  /** Other threads go on with the old block until the new one has all entries. */
   #extend(): void {
     const width = this.#keyWords + 1
-    const [from, to] = [this.#first, this.#first + width * this.#room]
-    this.begin(this.head, 2 * this.#room)
+    const from = this.#first
+    const to = from + width * this.#room
+    const block = this.#newBlock(this.head, 2 * this.#room)
     const { words } = this.#memory
     for (let entry = from; entry < to; entry += width) {
       const value = words[entry + this.#keyWords] as number
-      if (value !== 0) this.#insert(words.subarray(entry, entry + this.#keyWords), value)
+      if (value !== 0) words[this.#enter(words, entry)] = value
     }
+    this.#memory.publish(this.#cell, block)
   }
 
-  #insert(key: Int32Array, value: number): void {
+  /** Enters the key that stands somewhere in some words, unless it is there. Returns the index of its value. */
+  #enter(source: Int32Array, key: number): number {
     const { words } = this.#memory
+    const length = this.#keyWords
     const last = this.#room - 1
-    for (let at = hash(key) & last; ; at = (at + 1) & last) {
-      const entry = this.#first + at * (this.#keyWords + 1)
-      if (words[entry + this.#keyWords] === 0) this.#size++
-      else if (!this.#isAt(entry, key)) continue
-      for (let i = 0; i < key.length; i++) words[entry + i] = key[i] as number
-      this.#memory.publish(4 * (entry + this.#keyWords), value)
-      return
+    for (let at = hash(source, key, length) & last; ; at = (at + 1) & last) {
+      const entry = this.#first + at * (length + 1)
+      if (words[entry + length] === 0) for (let i = 0; i < length; i++) words[entry + i] = source[key + i] as number
+      let same = 0
+      while (same < length && words[entry + same] === source[key + same]) same++
+      if (same === length) return entry + length
     }
-  }
-
-  #isAt(entry: number, key: Int32Array): boolean {
-    const { words } = this.#memory
-    for (let i = 0; i < key.length; i++) if (words[entry + i] !== key[i]) return false
-    return true
   }
 }
 
 /** As `quick` in `assembly/maps.ts`. */
-function hash(key: Int32Array): number {
+function hash(words: Int32Array, key: number, length: number): number {
   let sum = 0
-  for (let i = 0; i < key.length; i++) sum = (sum + Math.imul(key[i] as number, factors[i] as number)) | 0
+  for (let i = 0; i < length; i++) sum = (sum + Math.imul(words[key + i] as number, factors[i] as number)) | 0
   return sum ^ (sum >>> 16)
 }

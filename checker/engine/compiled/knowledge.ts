@@ -4,12 +4,13 @@
  * packed anew, where the machine divides successors in another way, and where its memory is full.
  */
 import type { Judge, StateFinding } from '../judge.ts'
-import { entryHead } from '../lists.ts'
 import type { MemoizedFunction } from '../memo.ts'
 import type { Space } from '../space.ts'
 import type { ListPart } from '../successors.ts'
 import type { LoopStates } from './compiled-states.ts'
 import { HashTable } from './hash-table.ts'
+import { countersApart, KnownLists, line } from './known-lists.ts'
+import { KnownOutcomes } from './known-outcomes.ts'
 import { KnownVerdicts } from './known-verdicts.ts'
 import { MaskedMap } from './masked-map.ts'
 import { KnownFull } from './memory.ts'
@@ -36,15 +37,6 @@ interface Owner {
 
 /** Words of a part, see `PART` in `assembly/places.ts`. */
 const partWords = 7
-/** Later outcomes than these never sleep: for each pair there is a byte. */
-const outcomesMax = 2 ** 11
-/** With fewer outcomes than these, sets of them are the bits of one number. */
-const setMax = 64
-const countersTogether = 256
-/** Words that a processor fetches at once. */
-const line = 16
-/** Each thread has counters of its own, so many words after those of the one before. */
-const countersApart = countersTogether + 2 * line
 /** Words before the counts of actions, see `enabled` in `assembly/counts.ts`. */
 const setWords = 2 * 256
 const [no, yes] = [1, 2]
@@ -61,22 +53,16 @@ export class Knowledge implements EngineQuestions {
   readonly #partsAt: number
   readonly #owners: Map<number, Owner> = new Map()
   readonly #byInstance: Map<number, MaskedMap> = new Map()
-  /** Where the lists of the machine are in memory; 0 for those that the engine in JavaScript must follow. */
-  readonly #lists: Map<number, number> = new Map()
-  readonly #effects: Map<string, number> = new Map()
-  readonly #slotOf: Map<number, number> = new Map()
+  readonly #outcomes: KnownOutcomes
+  readonly #lists: KnownLists
+  /** By the slots that lists depend on. */
+  readonly #masks: Map<readonly number[], Int32Array> = new Map()
   readonly #operations: HashTable
   readonly #operation: Int32Array = new Int32Array(2)
   readonly #judged: KnownVerdicts
   readonly #bounded: PartsMap | null
   /** Where each thread counts the actions that are enabled. */
   readonly #enabled: readonly number[]
-  /** Whether sets of outcomes are the bits of one number; outcomes that then have no place are counted. */
-  readonly hasSets: boolean
-  #homeless = 0
-  #outcomes = 0
-  /** Where the next list is counted, and how many counters are left there. */
-  #counters = { next: 0, left: 0 }
 
   constructor(states: LoopStates, check: StateCheck) {
     const { memory, module, layout } = states
@@ -108,35 +94,31 @@ export class Knowledge implements EngineQuestions {
     module.enabled.value = this.#enabled[0] as number
     module.enabledApart.value = 4 * enabledWords
     module.countersApart.value = 4 * countersApart
-    this.hasSets = machine.successors.independence.size < setMax - 1
-    module.commutingSets.value = this.hasSets ? memory.take(4 * setMax) : 0
-    // For all outcomes: sleep sets from before may have some that are not known here yet.
-    module.stamps.value = memory.take(outcomesMax)
-    this.#extendOutcomes(setMax)
+    this.#outcomes = new KnownOutcomes(states, machine.successors.independence)
+    this.#lists = new KnownLists(machine.successors.lists, states, this.#outcomes, check.workers)
+  }
+
+  get hasSets(): boolean {
+    return this.#outcomes.hasSets
   }
 
   /** Whether the machine has divided the successors in another way since, or there are more outcomes than a set can have. */
   get isOutdated(): boolean {
-    return this.#homeless > 0 || this.#check.space.machine.successors.parts(this.#values) !== this.#parts
+    return this.#outcomes.isOutgrown || this.#check.space.machine.successors.parts(this.#values) !== this.#parts
   }
 
   /** Adds what the loop has counted to the counts of the engine. */
   addCounts(): void {
     const { memory, module } = this.#states
     const { words } = memory
-    const { enabled, machine } = this.#check.space
-    const taken = (at: number): number => {
-      const count = (words[at] as number) >>> 0
-      words[at] = 0
-      return count
-    }
-    const { data } = machine.successors.lists
-    for (const [thread, counts] of this.#enabled.entries()) {
-      for (const [list, address] of this.#lists)
-        if (address !== 0)
-          data[list + 1] = (data[list + 1] as number) + taken(((words[address >>> 2] as number) >>> 2) + thread * countersApart)
+    const { enabled } = this.#check.space
+    this.#lists.addCounts()
+    for (const counts of this.#enabled) {
       module.countEnabled(counts)
-      for (let action = 0; action < enabled.length; action++) enabled[action] = (enabled[action] as number) + taken((counts >>> 2) + action)
+      for (let action = 0, at = counts >>> 2; action < enabled.length; action++, at++) {
+        enabled[action] = (enabled[action] as number) + ((words[at] as number) >>> 0)
+        words[at] = 0
+      }
     }
   }
 
@@ -155,7 +137,7 @@ export class Knowledge implements EngineQuestions {
     }
     if (!this.#hasRoomForValues()) return 0
     return this.#answer(() => {
-      const address = this.#addressOf(list)
+      const address = this.#lists.addressOf(list)
       if (address > 0) known.set(state, this.#maskOf(successors.lists.slotsOf(list)), address)
       return address
     })
@@ -172,7 +154,8 @@ export class Knowledge implements EngineQuestions {
       const { memory } = this.#states
       const maps = instances.map((instance) => this.#mapOf(instance, number).address)
       const address = memory.take(1 + maps.length)
-      memory.words.set([maps.length, ...maps], address >>> 2)
+      memory.words[address >>> 2] = maps.length
+      memory.words.set(maps, (address >>> 2) + 1)
       const table = (part >>> 2) + 1
       const length = memory.words[table + 1] as number
       if (value >= length) {
@@ -192,7 +175,7 @@ export class Knowledge implements EngineQuestions {
     const { values } = this.#check.space.machine
     let result: number
     try {
-      result = values.apply(this.#slotOf.get(operation) as number, operation, value)
+      result = values.apply(this.#lists.slotOf.get(operation) as number, operation, value)
     } catch {
       // The engine in JavaScript comes to the same operation, and knows whose it is.
       return 0
@@ -224,15 +207,7 @@ export class Knowledge implements EngineQuestions {
   }
 
   askCommute(a: number, b: number): number {
-    const { independence } = this.#check.space.machine.successors
-    // 0 stands for all outcomes that have no number.
-    const answer = a > 0 && b > 0 && independence.commute(a - 1, b - 1) ? yes : no
-    const { words } = this.#states.memory
-    const bytes = new Uint8Array(words.buffer)
-    const matrix = this.#states.module.commuting.value >>> 0
-    bytes[matrix + a * this.#outcomes + b] = answer
-    bytes[matrix + b * this.#outcomes + a] = answer
-    return answer
+    return this.#outcomes.askCommute(a, b)
   }
 
   askVerdict(state: number, id: number, place: number): number {
@@ -275,12 +250,15 @@ export class Knowledge implements EngineQuestions {
   }
 
   #maskOf(slots: readonly number[]): Int32Array {
+    const known = this.#masks.get(slots)
+    if (known !== undefined) return known
     const { words, wordOf, shiftOf, maskOf } = this.#states.layout
     const mask = new Int32Array(words)
     for (const slot of slots) {
       const word = wordOf[slot] as number
       mask[word] = (mask[word] as number) | ((maskOf[slot] as number) << (shiftOf[slot] as number))
     }
+    this.#masks.set(slots, mask)
     return mask
   }
 
@@ -313,100 +291,5 @@ export class Knowledge implements EngineQuestions {
     const count = (this.#partsAt >>> 2) + partWords * part + 6
     useful.lookups += words[count] as number
     words[count] = 0
-  }
-
-  #addressOf(list: number): number {
-    const known = this.#lists.get(list)
-    if (known !== undefined) return known
-    const address = this.#write(list)
-    this.#lists.set(list, address)
-    return address
-  }
-
-  /** Writes a list down as `LIST` in `assembly/places.ts` says. */
-  #write(list: number): number {
-    const { memory } = this.#states
-    const { lists } = this.#check.space.machine.successors
-    const positions = lists.positions(list)
-    // Whoever broke a step property must be reported.
-    if (positions.some((position) => lists.failureAt(position) >= 0)) return 0
-    const actions = lists.data.subarray(list + 3, list + lists.header)
-    const effects = positions.flatMap((position) => this.#effectAt(position) ?? [])
-    const outcomes = [0, 0]
-    for (const effect of this.hasSets ? effects : []) {
-      const outcome = memory.words[effect >>> 2] as number
-      outcomes[outcome >> 5] = (outcomes[outcome >> 5] as number) | (1 << (outcome & 31))
-    }
-    const address = memory.take(5 + actions.length + effects.length)
-    memory.words.set([this.#counter(), positions.length, effects.length, ...outcomes, ...actions, ...effects], address >>> 2)
-    return address
-  }
-
-  /** Counters stand together, apart from what other threads read. */
-  #counter(): number {
-    if (this.#counters.left === 0)
-      this.#counters = { next: this.#states.memory.take(this.#check.workers * countersApart) + 4 * line, left: countersTogether }
-    this.#counters.left--
-    this.#counters.next += 4
-    return this.#counters.next - 4
-  }
-
-  /** The address of what the entry at a position does, if it leads to another state. */
-  #effectAt(position: number): number | null {
-    const { layout, memory } = this.#states
-    const { wordOf, shiftOf, maskOf, words: width } = layout
-    const { lists } = this.#check.space.machine.successors
-    const { data } = lists
-    const changes = new Int32Array(2 * width)
-    for (let word = 0; word < width; word++) changes[2 * word] = -1
-    const operations: number[] = []
-    let at = position + entryHead
-    const writes = data[at++] as number
-    for (let left = writes; left > 0; left--, at += 2) {
-      const slot = data[at] as number
-      const word = 2 * (wordOf[slot] as number)
-      const bits = (maskOf[slot] as number) << (shiftOf[slot] as number)
-      changes[word] = (changes[word] as number) & ~bits
-      changes[word + 1] = ((changes[word + 1] as number) & ~bits) | ((data[at + 1] as number) << (shiftOf[slot] as number))
-    }
-    for (let left = data[at++] as number; left > 0; left--, at += 2) {
-      const [slot, operation] = [data[at] as number, data[at + 1] as number]
-      this.#slotOf.set(operation, slot)
-      operations.push(4 * (wordOf[slot] as number), shiftOf[slot] as number, maskOf[slot] as number, operation)
-    }
-    if (writes + operations.length === 0) return null
-    const effect = [this.#outcome(lists.outcomeAt(position)), operations.length / 4, ...changes, ...operations]
-    const key = effect.join()
-    const known = this.#effects.get(key)
-    if (known !== undefined) return known
-    const address = memory.take(effect.length)
-    memory.words.set(effect, address >>> 2)
-    this.#effects.set(key, address)
-    return address
-  }
-
-  /** The number of an outcome in memory; 0 for one that never sleeps. */
-  #outcome(number: number): number {
-    const outcome = number + 1
-    if (outcome >= outcomesMax) return 0
-    if (this.hasSets && outcome >= setMax) {
-      this.#homeless++
-      return 0
-    }
-    while (outcome >= this.#outcomes) this.#extendOutcomes(2 * this.#outcomes)
-    return outcome
-  }
-
-  #extendOutcomes(count: number): void {
-    const { memory, module } = this.#states
-    const before = this.#outcomes
-    const matrix = memory.take((count * count) / 4)
-    const { words } = memory
-    const bytes = new Uint8Array(words.buffer)
-    const old = module.commuting.value >>> 0
-    for (let row = 0; row < before; row++) bytes.copyWithin(matrix + row * count, old + row * before, old + (row + 1) * before)
-    this.#outcomes = count
-    module.commuting.value = matrix
-    module.outcomes.value = count
   }
 }

@@ -19,8 +19,10 @@ export class MaskedMap {
   /** Sets the number, which is not 0, for states that agree with the one at an address under a mask. */
   set(state: number, mask: Int32Array, value: number): void {
     const known = this.#table.head
+    let more = 0
+    for (let i = 0; i < known.length; i++) more |= (mask[i] as number) & ~(known[i] as number)
     // What was remembered under a narrower mask is asked for again.
-    if (mask.some((bits, i) => (bits & ~(known[i] as number)) !== 0)) this.#table.begin(mask.map((bits, i) => bits | (known[i] as number)))
+    if (more !== 0) this.#table.begin(mask.map((bits, i) => bits | (known[i] as number)))
     const { words } = this.#memory
     const masks = this.#table.head
     for (let i = 0; i < masks.length; i++) this.#key[i] = (words[(state >>> 2) + i] as number) & (masks[i] as number)

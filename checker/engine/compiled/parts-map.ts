@@ -20,6 +20,8 @@ interface Field {
   readonly slot: number
   /** The number of each value of the part. */
   readonly numbers: Map<number, number>
+  /** That in the state at hand. */
+  number: number
   bits: number
   /** The word of the key, and the place in it. */
   word: number
@@ -37,7 +39,10 @@ export class PartsMap {
   readonly #layout: StateLayout
   readonly #probes: Probes
   readonly #table: HashTable
-  readonly #fields: Map<number, Field> = new Map()
+  readonly #fields: Field[] = []
+  readonly #read: Set<number> = new Set()
+  /** What was read last: it is mostly the same list again. */
+  #lastReads: readonly number[] = []
   readonly #key: Int32Array = new Int32Array(keyWords)
 
   constructor(memory: CompiledMemory, layout: StateLayout, probes: Probes) {
@@ -50,43 +55,63 @@ export class PartsMap {
 
   /** Whether the function has read all these parts before. */
   knows(reads: readonly number[]): boolean {
-    return reads.every((probe) => this.#fields.has(probe))
+    return reads.every((probe) => this.#read.has(probe))
   }
 
   /** Sets what the function gives, which is not 0, for states that agree with these values on the parts that it has read. */
   set(values: Int32Array, reads: readonly number[], result: number): void {
     if (this.isOut) return
-    let isArranged = true
-    for (const probe of reads) {
-      if (this.#fields.has(probe)) continue
-      const { slot } = this.#probes.partOf(probe)
-      this.#fields.set(probe, { probe, slot, numbers: new Map(), bits: 1, word: 0, shift: 0, table: 0 })
-      isArranged = false
-    }
-    this.#key.fill(0)
-    for (const field of this.#fields.values()) {
-      const part = this.#probes.value(field.probe, values)
-      const number = field.numbers.get(part) ?? field.numbers.size
-      field.numbers.set(part, number)
-      if (number < 2 ** field.bits) continue
+    const fields = this.#fields
+    let isArranged = reads === this.#lastReads || !this.#addFields(reads)
+    for (let i = 0; i < fields.length; i++) {
+      const field = fields[i] as Field
+      if (this.#number(field, values) >>> field.bits === 0) continue
       field.bits++
       isArranged = false
     }
     if (!isArranged) this.#arrange()
     if (this.isOut) return
-    for (const field of this.#fields.values()) {
-      const number = field.numbers.get(this.#probes.value(field.probe, values)) as number
-      this.#note(field, values[field.slot] as number, number)
-      this.#key[field.word] = (this.#key[field.word] as number) | (number << field.shift)
+    const key = this.#key
+    for (let word = 0; word < keyWords; word++) key[word] = 0
+    for (let i = 0; i < fields.length; i++) {
+      const field = fields[i] as Field
+      this.#note(field, values[field.slot] as number)
+      key[field.word] = (key[field.word] as number) | (field.number << field.shift)
     }
-    this.#table.set(this.#key, result)
+    this.#table.set(key, result)
+  }
+
+  /** Returns whether any part is new. */
+  #addFields(reads: readonly number[]): boolean {
+    const known = this.#fields.length
+    for (const probe of reads) {
+      if (this.#read.has(probe)) continue
+      const { slot } = this.#probes.partOf(probe)
+      this.#read.add(probe)
+      this.#fields.push({ probe, slot, numbers: new Map(), number: 0, bits: 1, word: 0, shift: 0, table: 0 })
+    }
+    this.#lastReads = reads
+    return this.#fields.length > known
+  }
+
+  /** Numbers the value that a part has in a state. */
+  #number(field: Field, values: Int32Array): number {
+    const { words } = this.#memory
+    const value = values[field.slot] as number
+    const table = field.table >>> 2
+    field.number = table > 0 && value < (words[table] as number) ? (words[table + 1 + value] as number) - 1 : -1
+    if (field.number >= 0) return field.number
+    const part = this.#probes.value(field.probe, values)
+    field.number = field.numbers.get(part) ?? field.numbers.size
+    field.numbers.set(part, field.number)
+    return field.number
   }
 
   /** Gives each field its place in the key, and forgets all results. */
   #arrange(): void {
     let word = 0
     let used = 0
-    for (const field of this.#fields.values()) {
+    for (const field of this.#fields) {
       if (used + field.bits > keyBits) {
         word++
         used = 0
@@ -100,10 +125,10 @@ export class PartsMap {
       this.#table.begin(noFields)
       return
     }
-    const fields = this.#memory.take(fieldWords * this.#fields.size)
-    const low = [...this.#fields.values()].filter((field) => field.word < 2).length
-    const ends = [fields, fields + 4 * fieldWords * low, fields + 4 * fieldWords * this.#fields.size]
-    for (const [number, field] of [...this.#fields.values()].entries()) this.#place(field, fields + 4 * fieldWords * number)
+    const fields = this.#memory.take(fieldWords * this.#fields.length)
+    const low = this.#fields.filter((field) => field.word < 2).length
+    const ends = [fields, fields + 4 * fieldWords * low, fields + 4 * fieldWords * this.#fields.length]
+    for (const [number, field] of this.#fields.entries()) this.#place(field, fields + 4 * fieldWords * number)
     this.#table.begin(Int32Array.from(ends))
   }
 
@@ -114,7 +139,7 @@ export class PartsMap {
   }
 
   /** Notes the number of a part for a value of its slot. */
-  #note(field: Field, value: number, number: number): void {
+  #note(field: Field, value: number): void {
     const { words } = this.#memory
     const from = field.table >>> 2
     const known = words[from] as number
@@ -123,9 +148,11 @@ export class PartsMap {
       field.table = this.#memory.take(1 + length)
       words.copyWithin(field.table >>> 2, from, from + 1 + known)
       words[field.table >>> 2] = length
-      const place = (this.#table.head[0] as number) + 4 * fieldWords * [...this.#fields.values()].indexOf(field)
+      const place = (this.#table.head[0] as number) + 4 * fieldWords * this.#fields.indexOf(field)
       this.#memory.publish(place + 12, field.table)
     }
-    words[(field.table >>> 2) + 1 + value] = number + 1
+    const at = (field.table >>> 2) + 1 + value
+    // Writing it again would take it out of the caches of other threads.
+    if (words[at] === 0) words[at] = field.number + 1
   }
 }

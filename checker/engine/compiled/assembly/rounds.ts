@@ -52,7 +52,7 @@ export class SharedRound {
 }
 
 // The place of a round. Its first half is divided as that of a single thread. The second has the round itself, pairs of outcomes of which it is not
-// known whether they commute, a mark for each outcome that `knowledge.ts` allows, how often parts were looked up, and the sleep sets of new states.
+// known whether they commute, a mark for each outcome that `known-outcomes.ts` allows, how often parts were looked up, and the sleep sets of new states.
 const ROUND: usize = PLACE / 2
 export const WANTED: usize = ROUND + 256
 const MARKS: usize = WANTED + 2 ** 12
