@@ -74,7 +74,7 @@ const MOVING: u32 = 2
 // How far the round in a place has come.
 const FREE: u32 = 0
 const CLAIMED: u32 = 1
-/** One thread has taken it to itself: its own to try again, or the first. */
+/** Its thread tries it again, or the first one numbers it or gives it up. */
 const SEIZED: u32 = 2
 const NUMBERED: u32 = 3
 const STORED: u32 = 4
@@ -166,12 +166,11 @@ export function numberNext(): bool {
   numberRound(round, nextState, sizeMax)
   workIn(own)
   nextState += round.found
-  const isBroken = round.isFinal || round.count < round.planned
-  advance(round, numbered++, NUMBERED)
-  if (isBroken) {
+  if (round.isFinal || round.count < round.planned) {
     broken = placeOf(round)
     shut()
   }
+  advance(round, numbered++, NUMBERED)
   ring(OTHERS_BELL)
   return true
 }
