@@ -199,6 +199,47 @@ it.each([
   expect(JSON.stringify(found.states) === JSON.stringify(expected.states)).toBe(true)
 })
 
+/** On every level, the model has to be asked about states that follow each other. */
+const gears = (isBroken = false) =>
+  defineModel({
+    name: 'gears',
+    about: 'Gears that turn by themselves, and a lever that looks at three of them',
+    state: () => ({ gear: cells(5, 0), lever: cell(false as boolean) }),
+    actions: (on) => ({
+      turn: on.action({
+        each: ids(5),
+        when: (s, i) => s.gear[i] < 7,
+        then: (s, i) => {
+          s.gear[i] += 1
+        },
+      }),
+      pull: on.action({
+        when: (s) => (s.gear[0] + 2 * s.gear[1] + 3 * s.gear[2]) % 5 === 4,
+        then: (s) => {
+          if (isBroken && s.gear[0] + s.gear[1] + s.gear[2] > 16) throw new Error('the lever broke')
+          s.lever = !s.lever
+        },
+      }),
+    }),
+    properties: (on) => ({ low: on.always('the first gear stops at 7', (s) => s.gear[0] <= 7) }),
+  })
+
+describe.each([
+  { ...byOthers, workers: 2, roundStates: 4 },
+  { ...together, workers: 3, roundStates: 8 },
+])('rounds that are tried again, with $workers workers', (setting) => {
+  it('find the same states', () => {
+    const found = explored(gears(), setting, 100_000)
+    expect(found.states.length).toBeGreaterThan(50_000)
+    expect(JSON.stringify(found) === JSON.stringify({ ...explored(gears(), inJavaScript, 100_000), isCompiled: true })).toBe(true)
+  })
+
+  it('end with the error of the model', () => {
+    Object.assign(tuning, usual, setting)
+    expect(() => check(gears(true), { workers: setting.workers })).toThrow('the lever broke')
+  })
+})
+
 it('leaves states in which a word has all its bits set to the first thread', () => {
   const flags = defineModel({
     name: 'flags',
