@@ -104,7 +104,7 @@ export class CompiledSearch {
     const states = this.#ready()
     if (states === null) return 0
     const threads = this.#helpersAt(head, states) === null ? 0 : this.workers
-    // At the same states for any number of threads, so that sleep sets take the same room, and the index grows in the same steps.
+    // At the same states for any number of threads, since longer slices would leave the index less room, and make it grow more often.
     const tidyAt = this.#sleepOf(states).tidy(head)
     const to = Math.min(end, tidyAt, head + Math.max(threads * sliceStates.each, sliceStates.alone))
     const most = Math.min(sizeMax, 2 ** 32 - 1)

@@ -12,7 +12,7 @@ import type { SharedRun } from './pace.ts'
 import { tuning } from './tuning.ts'
 
 const workersMax = 64
-/** A thread takes 8 to 16 MB. There is one at most for so much memory, so that they take little of it from the states. */
+/** A thread takes about 16 MB. There is one at most for so much memory, so that they take little of it from the states. */
 const bytesPerWorker = 2 ** 27
 /** For more bytes of parts than these, there is no room in the place of a round. */
 const partsMax = 2 ** 16

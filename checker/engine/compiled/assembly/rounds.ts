@@ -1,6 +1,6 @@
 /**
- * What is done with a round where several threads search. Any thread expands it, as far as everything is known, and claims what may be new. The first
- * thread reviews it where something was not known. The thread that expanded it stores its new states.
+ * What is done with a round where several threads search. Any thread expands it, as far as everything is known, and claims what may be new. It tries
+ * again if much was not known, and the first thread reviews what is left then. The thread that expanded it stores its new states.
  */
 import { claim, confirm, EMPTY, KNOWN, withdraw } from './claims'
 import { count, countAnew, cut, edge, generated, terminal } from './counts'
@@ -29,8 +29,9 @@ export class SharedRound {
   listsEnd: usize = 0
   /** How many candidates it has. */
   reserved: u32 = 0
-  /** How many of its states are left out, and how much had been learned when they were last tried. */
+  /** How many of its states are left out, how often they were tried again in vain, and how much had been learned at the last try. */
   leftOut: u32 = 0
+  failures: u32 = 0
   learned: u32 = 0
   /** Whether nothing has to be asked. */
   isPlain: bool = false
@@ -70,6 +71,8 @@ const UNKNOWN: u32 = u32.MAX_VALUE
 const NO_ROOM: i32 = -1
 /** A round is tried again where more than one of so many states is left out: these are likely to need the same few answers. */
 const RETRY: u32 = 32
+/** No answer helps with some states, such as those without a successor. */
+const FAILURES_MAX: u32 = 4
 
 export function roundIn(place: usize): SharedRound {
   return changetype<SharedRound>(place + ROUND)
@@ -83,7 +86,7 @@ export function placeOf(round: SharedRound): usize {
 export function expandRound(round: SharedRound, from: u32, to: u32): void {
   workAt(round)
   memory.fill(placeOf(round) + LOOKUPS, 0, partsEnd - parts)
-  round.lost = round.won = round.reserved = round.leftOut = 0
+  round.lost = round.won = round.reserved = round.leftOut = round.failures = 0
   round.from = from
   round.count = round.planned = to - from
   round.sleep = asleep
@@ -111,12 +114,13 @@ export function expandRound(round: SharedRound, from: u32, to: u32): void {
 }
 
 export function isWorthRetrying(round: SharedRound): bool {
-  return RETRY * round.leftOut > round.count && round.learned !== atomic.load<u32>(LEARNED)
+  return RETRY * round.leftOut > round.count && round.failures < FAILURES_MAX && round.learned !== atomic.load<u32>(LEARNED)
 }
 
 /** Tries the states again that were left out, so that less is left to the first thread. */
 export function retryRound(round: SharedRound): void {
   const sleep = asleep
+  const before = round.leftOut
   workAt(round)
   for (let i: u32 = 0; i < round.count; i++) {
     if (headAt(heads, i).successors !== UNKNOWN) continue
@@ -126,8 +130,10 @@ export function retryRound(round: SharedRound): void {
       break
     }
     round.leftOut -= done
+    // The state after these has just failed, or was not left out.
     i += done
   }
+  if (RETRY * (before - round.leftOut) <= round.count) round.failures++
   sleepAt(sleep)
 }
 

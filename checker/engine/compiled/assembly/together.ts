@@ -1,7 +1,8 @@
 /**
  * Several threads at a stretch of one level. Each takes the next round, expands it and claims what is new. The first thread gives the rounds their
  * numbers in order, which takes it next to nothing unless the model has to be asked; then each thread stores its own, and the first one accepts
- * them. There are no locks, and nobody waits for a round of another while it has a free place. The threads also make a larger index together.
+ * them. Whoever finds that another thread is busy with a round goes on with the next one, while it has a free place. The threads also make a larger
+ * index together.
  */
 
 import { addCounts } from './counts'
@@ -34,9 +35,9 @@ export let thread: u32 = 0
 export let team: u32 = 0
 export let placesEach: u32 = 0
 
-// What the threads tell each other, in the first 2 KB of the memory; `RESERVED` is there, too. What is often written has a line of the
+// What the threads tell each other, in the first 2 KB of the memory; `rounds.ts` has some, too. What is often written has a line of the
 // processor's cache to itself. Rounds are numbered on from stretch to stretch, so that none is taken for another.
-/** The next round that nobody has begun, the first that nobody may begin, and how many need nothing more of their threads but to be stored. */
+/** The next round that nobody has begun, the first that nobody may begin, and how many their threads have been through once. */
 const BEGUN: usize = 256
 const LIMIT: usize = 260
 const ENDED: usize = 264
@@ -84,7 +85,7 @@ const STAGES: u32 = 8
 let numbered: u32 = 0
 let accepted: u32 = 0
 let last: u32 = 0
-/** The first round that its thread may still try again. */
+/** The next round to seize, so that its thread does not try it again. */
 let seized: u32 = 0
 let isShut = false
 /** The number of the next new state, and with how many the stretch ends. */
@@ -208,7 +209,7 @@ export function shut(): void {
   atomic.add<u32>(ENDED, 1)
 }
 
-/** Whether nobody is at work, after `shut`. */
+/** Whether nobody is at work, after `shut`. Seizes the rounds that are to be given up, so that it stays like that. */
 export function isQuiet(): bool {
   if (accepted !== numbered || atomic.load<u32>(ENDED) !== atomic.load<u32>(BEGUN)) return false
   while (seized < last) if (!seizeNext()) return false
@@ -254,13 +255,17 @@ export function work(): bool {
 
 /** Stores a round of this thread, or tries again what it has left out. Returns whether it was time for that. */
 function goOn(round: SharedRound, stage: u32): bool {
-  const isNumbered = stage % STAGES === NUMBERED
-  if (!(isNumbered || (stage % STAGES === CLAIMED && isWorthRetrying(round))) || atomic.load<u32>(TEAM) !== team) return false
-  if (!isNumbered && !seize(round, stage / STAGES)) return false
-  learn(TOLD, thread)
-  if (isNumbered) storeRound(round)
-  else retryRound(round)
-  advance(round, stage / STAGES, isNumbered ? STORED : CLAIMED)
+  if (atomic.load<u32>(TEAM) !== team) return false
+  const number = stage / STAGES
+  if (stage % STAGES === NUMBERED) {
+    learn(TOLD, thread)
+    storeRound(round)
+    advance(round, number, STORED)
+  } else if (stage % STAGES === CLAIMED && isWorthRetrying(round) && seize(round, number)) {
+    learn(TOLD, thread)
+    retryRound(round)
+    advance(round, number, CLAIMED)
+  } else return false
   ring(FIRST_BELL)
   return true
 }
