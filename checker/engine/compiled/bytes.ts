@@ -1,4 +1,4 @@
-/** The search in WebAssembly, for states of so many words. `npm run build` writes it, from the source a34edb24fd10b2b5c0a2c6a53cb39dc5ac802ad1382a125fa38016af1512e92a. */
+/** The search in WebAssembly, for states of so many words. `npm run build` writes it, from the source 48dd8c0b88d4316bec628a3d630c08f4bc235bdbd6fcfff5ca70fdddae0cb0d9. */
 
 /** `assembly/search.ts`, for one thread. */
 export const bytes: Readonly<Record<number, string>> = {

@@ -2,6 +2,9 @@
  * What the compiled loop knows of the model, in its memory: the lists of successors by what they depend on, what operations make of values, and which
  * states are inside the boundary and violate nothing. The machine finds it out when the loop first asks for it. It begins anew where states are
  * packed anew, where the machine divides successors in another way, and where its memory is full.
+ *
+ * Most answers are written before V8 has optimized anything, while other threads wait for them. So this, and the maps and lists that it writes, go by
+ * plain loops where that saves making arrays and closures.
  */
 import type { Judge, StateFinding } from '../judge.ts'
 import type { MemoizedFunction } from '../memo.ts'

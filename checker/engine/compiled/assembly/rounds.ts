@@ -70,8 +70,8 @@ const LEARNED: usize = 576
 const UNKNOWN: u32 = u32.MAX_VALUE
 const NO_ROOM: i32 = -1
 /** A round is tried again where more than one of so many states is left out: these are likely to need the same few answers. */
-const RETRY: u32 = 32
-/** No answer helps with some states, such as those without a successor. */
+const RETRY_ONE_IN: u32 = 32
+/** Of tries in vain. Some states only the first thread can expand, whatever is known: those in which the model is asked whether it may end. */
 const FAILURES_MAX: u32 = 4
 
 export function roundIn(place: usize): SharedRound {
@@ -114,7 +114,7 @@ export function expandRound(round: SharedRound, from: u32, to: u32): void {
 }
 
 export function isWorthRetrying(round: SharedRound): bool {
-  return RETRY * round.leftOut > round.count && round.failures < FAILURES_MAX && round.learned !== atomic.load<u32>(LEARNED)
+  return RETRY_ONE_IN * round.leftOut > round.count && round.failures < FAILURES_MAX && round.learned !== atomic.load<u32>(LEARNED)
 }
 
 /** Tries the states again that were left out, so that less is left to the first thread. */
@@ -133,7 +133,7 @@ export function retryRound(round: SharedRound): void {
     // The state after these has just failed, or was not left out.
     i += done
   }
-  if (RETRY * (before - round.leftOut) <= round.count) round.failures++
+  if (RETRY_ONE_IN * (before - round.leftOut) <= round.count) round.failures++
   sleepAt(sleep)
 }
 
