@@ -7,6 +7,8 @@ import { everybodyElse } from '../register-adapter.ts'
 type Planned = readonly [text: string, step: RealStep, ...allowed: readonly OutcomePattern[]]
 
 const ok: OutcomePattern = { kind: 'ok' }
+/** A server gives up on what has waited for long, as during a slow election. Its client knows no more then than while it waited. */
+const givenUp: OutcomePattern = { kind: 'unknown' }
 
 /** A client writes, and is answered, or else waits for it. */
 export function writes(actor: string, node: number, value: number, allowed: OutcomePattern = ok): Planned {
@@ -48,7 +50,9 @@ export function returns(node: number): readonly Planned[] {
 }
 
 export function scenario(name: string, steps: readonly Planned[], judge: Scenario['judge']): Scenario {
-  const planned = steps.map(([text, step, ...allowed], i): PlannedStep => ({ text, step, of: i + 1, allowed }))
+  const planned = steps.map(
+    ([text, step, ...allowed], i): PlannedStep => ({ text, step, of: i + 1, allowed, later: [...allowed, givenUp] }),
+  )
   return { name, steps: planned, history: operationsSeen, judge }
 }
 
