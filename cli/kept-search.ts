@@ -2,21 +2,8 @@
  * A search in a folder (`--disk`), which another process can go on with (`--resume`). `states` grows by blocks; `search.json` says what the search had
  * come to with the first so many bytes of it. What a process had added after that when it ended is cut off.
  */
-import {
-  existsSync,
-  fsyncSync,
-  ftruncateSync,
-  mkdirSync,
-  openSync,
-  readFileSync,
-  readSync,
-  rmSync,
-  statfsSync,
-  writeFileSync,
-  writeSync,
-} from 'node:fs'
+import { existsSync, fsyncSync, ftruncateSync, mkdirSync, openSync, readFileSync, readSync, statfsSync, writeSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import process from 'node:process'
 import { crc32 } from 'node:zlib'
 import { z } from 'zod'
 import { requireKeepable } from '../checker/check.ts'
@@ -33,6 +20,7 @@ import { requireNewFolder } from './files.ts'
 import type { LoadedModel } from './load-model.ts'
 import { packageBuild } from './package.ts'
 import type { CheckRequest } from './reproduce.ts'
+import { noteSearcherIn, otherSearcherIn } from './searcher.ts'
 import { differences, type Edition, editionOf } from './sweep/edition.ts'
 
 const count = z.int().min(0)
@@ -145,11 +133,11 @@ export function keptSearch(
   let bytes = kept?.bytes ?? 0
   requireNewFolder(folder, cwd, flag)
   if (kept !== null && !existsSync(states)) throw damaged(refuse)
-  const searcher = join(path, 'process')
-  requireNoOther(searcher, refuse)
+  const other = otherSearcherIn(path)
+  if (other !== null) throw refuse(`process ${other} is searching there; wait until it ends, or name another folder`)
   const file = attempt(summary, refuse, () => {
     if (!existsSync(path)) mkdirSync(path)
-    noteProcess(searcher)
+    noteSearcherIn(path)
     const opened = openSync(states, existsSync(states) ? 'r+' : 'w+')
     ftruncateSync(opened, bytes)
     return opened
@@ -190,43 +178,6 @@ export function keptSearch(
 
 function sumOf(summed: object): number {
   return crc32(JSON.stringify(summed))
-}
-
-/** Two processes would write over what the other one has found. */
-function requireNoOther(file: string, refuse: (what: string) => UserError): void {
-  const [other = 0, started = ''] = existsSync(file) ? readFileSync(file, 'utf8').split(' ') : []
-  // After a restart, another process may have its number.
-  const isSame = started === '' || started === startOf(Number(other))
-  if (Number(other) !== process.pid && isSame && isRunning(Number(other)))
-    throw refuse(`process ${other} is searching there; wait until it ends, or name another folder`)
-}
-
-/** Files that say which process searches in their folder, while it does. */
-const noted: string[] = []
-
-function noteProcess(file: string): void {
-  writeFileSync(file, `${process.pid} ${startOf(process.pid)}`)
-  if (noted.length === 0)
-    process.once('exit', () => {
-      for (const one of noted) rmSync(one, { force: true })
-    })
-  noted.push(file)
-}
-
-/** When a process began, where the system says it (Linux); '' elsewhere. */
-function startOf(id: number): string {
-  const about = `/proc/${id}/stat`
-  // The name of the program comes first, and may have spaces.
-  return existsSync(about) ? (readFileSync(about, 'utf8').split(') ').at(-1)?.split(' ')[19] ?? '') : ''
-}
-
-function isRunning(id: number): boolean {
-  if (!(id > 0)) return false
-  try {
-    return process.kill(id, 0)
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM'
-  }
 }
 
 function readKept(file: string, refuse: (what: string) => UserError): Kept {
