@@ -146,12 +146,17 @@ describe.skipIf(browserProgram === null)(`reports on paper${browserProgram === n
     await printed(
       checkReport(check(peterson, options), program(peterson, options), 'counterpoint check'),
       async (page) => {
-        const whole = await page.locator('.states').getAttribute('viewBox')
+        const cutOff = (): Promise<number> =>
+          page.locator('.states').evaluate((picture) => {
+            const { left, right, top, bottom } = picture.getBoundingClientRect()
+            const boxes = [...picture.querySelectorAll('.node')].map((node) => node.getBoundingClientRect())
+            return boxes.filter((box) => box.left < left || box.right > right || box.top < top || box.bottom > bottom).length
+          })
         await page.emulateMedia({ media: 'screen' })
         for (let i = 0; i < 5; i++) await page.keyboard.press('+')
-        await expect.poll(() => page.locator('.states').getAttribute('viewBox')).not.toBe(whole)
+        await expect.poll(cutOff).toBeGreaterThan(0)
         await page.emulateMedia({ media: 'print' })
-        await expect.poll(() => page.locator('.states').getAttribute('viewBox')).toBe(whole)
+        await expect.poll(cutOff).toBe(0)
       },
       '#view=1',
     )
