@@ -47,13 +47,19 @@ export async function exploringIn(
   }
 }
 
-export function at(page: Page, step: number, last: number): Promise<void> {
-  return page.getByText(`step ${step} of ${last}`, { exact: true }).waitFor()
+/** Waits until the page is there, and knows what can happen next. */
+export async function at(page: Page, step: number, last: number): Promise<void> {
+  await page.getByText(`step ${step} of ${last}`, { exact: true }).waitFor()
+  await nextSteps(page).waitFor()
+}
+
+function nextSteps(page: Page): Locator {
+  return page.locator('.choices[aria-busy=false]')
 }
 
 /** The first of the next steps that somebody can take, or that which is called so. */
 export function by(page: Page, who: string, step: RegExp = /./): Locator {
-  return page
+  return nextSteps(page)
     .getByRole('region', { name: `by ${who}`, exact: true })
     .getByRole('button', { name: step })
     .first()

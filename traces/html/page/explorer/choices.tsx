@@ -7,15 +7,16 @@ import { byGuard, byProcess, type GuardGroup } from './groups.ts'
 
 interface Properties {
   readonly answer: ChoicesAnswer
+  readonly isStale: boolean
   readonly seen: ReadonlySet<string>
   readonly onChoose: (choice: number) => void
 }
 
-export function Choices({ answer, seen, onChoose }: Properties): JSX.Element {
+export function Choices({ answer, isStale, seen, onChoose }: Properties): JSX.Element {
   const { possible, refused, refusedMore } = answer
   const keys = new Map(keyed(possible).map(({ choice }, i) => [choice, i + 1]))
   return (
-    <section aria-label="next steps" class="choices">
+    <section aria-label="next steps" aria-busy={isStale} class="choices">
       <h2>
         Next steps <span class="faint">{possible.length === 0 ? 'none is possible here' : `${possible.length} possible`}</span>
       </h2>

@@ -31,8 +31,9 @@ export function Explorer({ document }: { readonly document: ExplorerDocument }):
     if (choices !== null && choice !== undefined) goTo([...choices.from, choice])
   }
   const here = route.path.slice(0, route.at + 1)
-  // What comes of a path that was left is of no use here.
-  const lasso = choices !== null && choices.from.join('.') === here.join('.') ? choices.answer.lasso : null
+  // Until the server answers, the steps are those of the place that was left.
+  const isStale = choices !== null && choices.from.join('.') !== here.join('.')
+  const lasso = choices === null || isStale ? null : choices.answer.lasso
   const numbered = choices === null ? [] : keyed(choices.answer.possible)
   useKeys(Object.fromEntries(Array.from({ length: 9 }, (_, i) => [String(i + 1), () => choose(numbered[i]?.choice)])))
   return (
@@ -54,7 +55,7 @@ export function Explorer({ document }: { readonly document: ExplorerDocument }):
           lasso={lasso}
           moveTo={explored.moveTo}
           branches={<Branches route={route} drawn={drawn} goTo={goTo} change={change} />}
-          choices={choices === null ? null : <Choices answer={choices.answer} seen={explored.seen} onChoose={choose} />}
+          choices={choices === null ? null : <Choices answer={choices.answer} isStale={isStale} seen={explored.seen} onChoose={choose} />}
         />
         <NextCommands next={next} />
       </main>

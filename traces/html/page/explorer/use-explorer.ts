@@ -1,5 +1,5 @@
 /** Where somebody is in the explorer, and what the server says of it. */
-import { useCallback, useEffect, useRef, useState } from 'preact/hooks'
+import { useCallback, useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { ChoicesAnswer, Path, PathAnswer } from '../../../explorer/api.ts'
 import { ask, isRefusal } from './ask.ts'
 import { movedTo, type Route, readDigest, readRoute, wentTo, writeRoute } from './route.ts'
@@ -30,7 +30,7 @@ export function useExplorer(): Explored {
   current.current = route
   const seen = useRef<Set<string>>(new Set())
   const promised = useRef(readDigest(location.hash))
-  useEffect(() => {
+  useLayoutEffect(() => {
     const follow = (): void => {
       promised.current = readDigest(location.hash)
       setRoute(readRoute(location.hash))
@@ -70,7 +70,8 @@ export function useExplorer(): Explored {
     })
     return () => stop.abort()
   }, [from.join('.')])
-  useEffect(() => {
+  // At once: a moment later, the URL may be that of the next place already.
+  useLayoutEffect(() => {
     // Where the answer is of another path, the digest is that of another state.
     if (drawn === null || drawn.path.join('.') !== path) return
     const digest = drawn.digests[route.at] ?? ''
