@@ -188,7 +188,6 @@ it.each([
   ['the most workers', { ...together, workers: 64, helpersFrom: 500, roundStates: 16 }, true],
   ['sleep sets that are dropped', { ...together, workers: 2, sleepBytesMin: 64 }, true],
   ['a memory that grows', { ...together, workers: 2, memory: [mebibyte, 1.5 * mebibyte, 4 * mebibyte] }, true],
-  ['a memory that ends soon after the states, where idle threads touch pages', { ...byOthers, workers: 2, memory: [4 * mebibyte] }, true],
   ['a memory that ends, and gives the states back', { ...always, memory: [mebibyte, 1.25 * mebibyte] }, false],
 ])('explores counters alike with %s', (_, setting, isCompiled) => {
   const found = explored(counters, setting, 100_000)

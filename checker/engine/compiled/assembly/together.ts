@@ -7,7 +7,6 @@
 
 import { addCounts } from './counts'
 import { indexPushed, indexRange } from './indexing'
-import { touchAhead } from './pages'
 import { heads, PLACE, parents, rounds, scratch, workIn } from './places'
 import {
   abandon,
@@ -229,15 +228,8 @@ export function close(): bool {
   return broken !== 0
 }
 
-/** Returns whether there was anything to do. */
+/** Goes on with a round of this thread, or begins the next one. Returns whether there was anything to do. */
 export function work(): bool {
-  if (takeRound()) return true
-  touchAhead(atomic.load<u32>(RESERVED))
-  return false
-}
-
-/** Goes on with a round of this thread, or begins the next one, if it can. */
-function takeRound(): bool {
   while (placesUsed > 0 && stageIn(ownPlace(placesUsed - 1)) % STAGES === FREE) placesUsed--
   // The first of the places that are free, since that is most likely to be in the processor's caches.
   let free = placesUsed
