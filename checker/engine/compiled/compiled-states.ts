@@ -146,6 +146,9 @@ export class CompiledStates extends LoopStates<IndexedPlaces> {
   }
 
   override put(words: Int32Array): number {
+    // A known state needs no room: traces are still made after the memory has run out.
+    const known = this.size < this.room ? -1 : this.find(words)
+    if (known >= 0) return known
     // The limit on memory ends the search where this fails.
     if (!this.makeRoom(1)) this.#options.reserve(Number.POSITIVE_INFINITY)
     return super.put(words)

@@ -1,0 +1,59 @@
+/** A search may run out of memory at any allocation. What it has found until then is still reported, with its traces. */
+import { afterEach, expect, it, vi } from 'vitest'
+import { LimitReached } from '../../core/budget.ts'
+import { check } from '../check.ts'
+import { tuning } from '../engine/compiled/tuning.ts'
+import { type CheckOptions, cell, cells, defineModel, ids } from '../index.ts'
+import { KeptSearch } from '../testing/kept-search.ts'
+
+const memory = vi.hoisted(() => ({ allocationsLeft: 0 }))
+
+vi.mock('./limits.ts', async (original) => {
+  const real = await original<typeof import('./limits.ts')>()
+  const reserve = () => {
+    if (memory.allocationsLeft-- <= 0) throw new LimitReached('memory')
+  }
+  return { ...real, limits: (options: CheckOptions) => ({ ...real.limits(options), reserve }) }
+})
+
+const usual = { ...tuning }
+afterEach(() => {
+  Object.assign(tuning, usual)
+})
+
+/** Nearly all successors are new, so that threads that work ahead fill the index beyond where it should have grown. */
+const words = defineModel({
+  name: 'words',
+  about: 'Words of four letters, written one letter at a time',
+  state: () => ({ letters: cells(4, 0), length: cell(0) }),
+  actions: (on) => ({
+    write: on.action({
+      each: ids(24),
+      when: (s) => s.length < 4,
+      then: (s, letter) => {
+        s.letters[s.length] = letter
+        s.length += 1
+      },
+    }),
+  }),
+  properties: (is) => ({ begins: is.sometimes((s) => s.length === 1) }),
+})
+
+const compiled = { from: 100, statesPerList: 0 }
+
+it.each([
+  ['in JavaScript', { from: Number.POSITIVE_INFINITY }, () => ({})],
+  ['by the compiled loop', compiled, () => ({})],
+  ['that leaves its states in a journal', { ...compiled, windowStates: 1 }, () => ({ journal: new KeptSearch(true) })],
+  ['by threads', { ...compiled, helpersFrom: 1, roundsMin: 0, isPaced: false, isFirstAtWork: false }, () => ({ workers: 4 })],
+])('reports what a search %s has found, wherever the memory ends', (_, setting, options) => {
+  Object.assign(tuning, setting)
+  const results = []
+  while (results.at(-1)?.limit !== 'states') {
+    memory.allocationsLeft = results.length
+    results.push(check(words, { workers: 1, maxStates: 100_000, ...options() }))
+  }
+  const cutShort = results.filter(({ limit, distinct }) => limit === 'memory' && distinct > 100)
+  expect(cutShort.length).toBeGreaterThan(3)
+  for (const { verdict, properties } of cutShort) expect([verdict, properties['begins']?.trace?.steps.length]).toEqual(['inconclusive', 1])
+})
