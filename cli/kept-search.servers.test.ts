@@ -1,8 +1,8 @@
 /** Searches that are kept in a folder, killed, and gone on with. Runs the build, as users do. */
 import { spawn } from 'node:child_process'
-import { existsSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { afterAll, beforeAll, expect, it } from 'vitest'
@@ -68,6 +68,24 @@ it.each([
   rmSync(join(folder, 'kept'), { recursive: true })
 })
 
+it('files that only have the names of those of a search are left alone', () => {
+  const files = { 'notes/process': 'how we work', 'lists/states': 'Ohio', 'killed/process': '4194305 7', 'killed/states': 'half a block' }
+  for (const [name, text] of Object.entries(files)) {
+    mkdirSync(join(folder, dirname(name)), { recursive: true })
+    writeFileSync(join(folder, name), text)
+  }
+  const runs = startInTurn(
+    ['notes', 'lists', 'killed'].map((name) => ['check', 'token-ring', '--disk', name]),
+    folder,
+  )
+  expect(runs.map(({ stderr }) => stderr)).toEqual([
+    'error: --disk notes: the search would overwrite notes/process; move that away, or name another folder\n',
+    'error: --disk lists: the search would overwrite lists/states; move that away, or name another folder\n',
+    '',
+  ])
+  for (const name of ['notes/process', 'lists/states'] as const) expect(readFileSync(join(folder, name), 'utf8')).toBe(files[name])
+})
+
 it('another search, a damaged one, and none are refused', async () => {
   const check = (...more: string[]): string[] => ['check', 'token-ring', ...more]
   const refusals = startInTurn(
@@ -101,7 +119,9 @@ it('another search, a damaged one, and none are refused', async () => {
     string,
   ]
   writeFileSync(searcher, String(process.pid))
-  expect(resumed()).toMatch(/^error: --resume kept: process \d+ is searching there; wait until it ends, or name another folder\n$/)
+  expect(resumed()).toBe(
+    `error: --resume kept: process ${process.pid} is searching there; wait until it ends, or delete kept/process if that is another program\n`,
+  )
   rmSync(searcher)
   const saved = readFileSync(summary, 'utf8')
   for (const [text, reason] of [

@@ -2,7 +2,7 @@
  * A search in a folder (`--disk`), which another process can go on with (`--resume`). `states` grows by blocks; `search.json` says what the search had
  * come to with the first so many bytes of it. What a process had added after that when it ended is cut off.
  */
-import { existsSync, fsyncSync, ftruncateSync, mkdirSync, openSync, readFileSync, readSync, statfsSync, writeSync } from 'node:fs'
+import { existsSync, fsyncSync, ftruncateSync, mkdirSync, openSync, readFileSync, readSync, statfsSync, statSync, writeSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { crc32 } from 'node:zlib'
 import { z } from 'zod'
@@ -20,7 +20,7 @@ import { requireNewFolder } from './files.ts'
 import type { LoadedModel } from './load-model.ts'
 import { packageBuild } from './package.ts'
 import type { CheckRequest } from './reproduce.ts'
-import { noteSearcherIn, otherSearcherIn } from './searcher.ts'
+import { hasNoteIn, noteSearcherIn, otherSearcherIn } from './searcher.ts'
 import { differences, type Edition, editionOf } from './sweep/edition.ts'
 
 const count = z.int().min(0)
@@ -121,6 +121,19 @@ export function keptSearch(
   const refuse = (what: string): UserError => new UserError('bad-file', `${flag} ${folder}: ${what}`)
   if (flag === '--disk' && existsSync(summary)) throw refuse('there is a search already; go on with it by --resume, or name another folder')
   if (flag === '--resume' && !existsSync(summary)) throw refuse('no search was saved there; begin one with --disk')
+  requireNewFolder(folder, cwd, flag)
+  const foreign = flag === '--disk' && !hasNoteIn(path) ? ['process', 'states'].find((name) => hasContent(join(path, name))) : undefined
+  if (foreign !== undefined) throw refuse(`the search would overwrite ${join(folder, foreign)}; move that away, or name another folder`)
+  const searcher = otherSearcherIn(path)
+  if (searcher !== null)
+    throw refuse(
+      `process ${searcher} is searching there; wait until it ends, or delete ${join(folder, 'process')} if that is another program`,
+    )
+  // Before anything is read, so that no other search changes it afterwards.
+  attempt(summary, refuse, () => {
+    if (!existsSync(path)) mkdirSync(path)
+    noteSearcherIn(path)
+  })
   const kept = flag === '--resume' ? readKept(summary, refuse) : null
   if (kept !== null) {
     const other = Object.keys({ ...of, ...kept.of }).filter(
@@ -131,13 +144,8 @@ export function keptSearch(
     if (other.length > 0) throw refuse(`that search has another ${named.join(', ')}; give what it was begun with, or ${anew}`)
   }
   let bytes = kept?.bytes ?? 0
-  requireNewFolder(folder, cwd, flag)
   if (kept !== null && !existsSync(states)) throw damaged(refuse)
-  const other = otherSearcherIn(path)
-  if (other !== null) throw refuse(`process ${other} is searching there; wait until it ends, or name another folder`)
   const file = attempt(summary, refuse, () => {
-    if (!existsSync(path)) mkdirSync(path)
-    noteSearcherIn(path)
     const opened = openSync(states, existsSync(states) ? 'r+' : 'w+')
     ftruncateSync(opened, bytes)
     return opened
@@ -174,6 +182,10 @@ export function keptSearch(
     },
   }
   return { journal, about: [...(kept ? [soFar(kept.checkpoint)] : []), roomText(path, searched)].join('\n') }
+}
+
+function hasContent(file: string): boolean {
+  return existsSync(file) && statSync(file).size > 0
 }
 
 function sumOf(summed: object): number {

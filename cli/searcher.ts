@@ -1,5 +1,5 @@
 /** Which process searches in a folder: two would write over what the other one has found. Its file `process` says so, and outlives a kill. */
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 
@@ -25,6 +25,12 @@ export function otherSearcherIn(folder: string): number | null {
   // After a restart, another process may have its number.
   const isSame = started === '' || started === status?.started
   return isSame && status?.hasEnded !== true && exists(id) ? id : null
+}
+
+/** Whether a search has been at work in a folder, and was ended before it could tidy up. */
+export function hasNoteIn(folder: string): boolean {
+  const file = fileIn(folder)
+  return statSync(file, { throwIfNoEntry: false })?.isFile() === true && /^(\d+ \d*)?$/.test(readFileSync(file, 'utf8'))
 }
 
 function fileIn(folder: string): string {
