@@ -153,8 +153,10 @@ describe.skipIf(browserProgram === null)(`reports on paper${browserProgram === n
             return boxes.filter((box) => box.left < left || box.right > right || box.top < top || box.bottom > bottom).length
           })
         await page.emulateMedia({ media: 'screen' })
-        for (let i = 0; i < 5; i++) await page.keyboard.press('+')
         await expect.poll(cutOff).toBeGreaterThan(0)
+        const atFirst = await cutOff()
+        for (let i = 0; i < 5; i++) await page.keyboard.press('+')
+        await expect.poll(cutOff).toBeGreaterThan(atFirst)
         await page.emulateMedia({ media: 'print' })
         await expect.poll(cutOff).toBe(0)
       },
