@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs'
-import type { Browser, Page } from 'playwright-core'
+import type { Browser, Page, Route } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { anyOf, cell, defineModel, ids, type Model, program } from '../../checker/index.ts'
 import { raft, twoPhaseCommit } from '../../models/index.ts'
 import { readTrace } from '../document/read-trace.ts'
 import { replay } from '../document/replay.ts'
-import { browserProgram, browserRemedy, seriousFaults, startBrowser } from '../html/testing/browser.ts'
+import { browserProgram, browserRemedy, refuseHistory, seriousFaults, startBrowser } from '../html/testing/browser.ts'
 import { startExplorer } from './server.ts'
 import { at, by, digest, type ExploringOptions, exploringIn, type Opened, said } from './testing/exploring.ts'
 
@@ -243,6 +243,33 @@ describe.skipIf(browserProgram === null)(`the page of the explorer${browserProgr
       await page.keyboard.press('Home')
       await page.getByRole('heading', { name: 'nothing is violated here' }).waitFor()
       await expect.poll(() => page.locator('.notice').textContent()).toBe('')
+    })
+  })
+
+  it('claims nothing of a place while the server has not answered', async () => {
+    await exploring(raft, async ({ page }) => {
+      await page.getByRole('heading', { name: 'nothing is violated here' }).waitFor()
+      const held: Route[] = []
+      await page.route('**/api/choices', (route) => void held.push(route))
+      await page.keyboard.press('1')
+      await page.getByRole('heading', { name: 'nothing is known of this place yet' }).waitFor()
+      await expect.poll(() => held.length).toBe(1)
+      await held[0]?.continue()
+      await page.getByRole('heading', { name: 'nothing is violated here' }).waitFor()
+    })
+  })
+
+  it('goes on while the browser refuses to change the URL, which follows later', async () => {
+    await exploring(raft, async ({ page }) => {
+      const first = await digest(page)
+      const allow = await refuseHistory(page)
+      await page.keyboard.press('1')
+      await at(page, 1, 1)
+      expect(await digest(page)).toBe(first)
+      await allow()
+      await page.waitForURL((url) => !url.hash.includes(first))
+      await page.reload()
+      await at(page, 1, 1)
     })
   })
 

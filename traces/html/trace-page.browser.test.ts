@@ -5,7 +5,16 @@ import { chubby, dynamo, peterson, raft } from '../../models/index.ts'
 import { replay } from '../document/replay.ts'
 import type { ReportDocument, TraceView } from './document.ts'
 import { reportHtml } from './report.ts'
-import { browserProgram, browserRemedy, type OpenPage, openHtml, savedBy, seriousFaults, startBrowser } from './testing/browser.ts'
+import {
+  browserProgram,
+  browserRemedy,
+  type OpenPage,
+  openHtml,
+  refuseHistory,
+  savedBy,
+  seriousFaults,
+  startBrowser,
+} from './testing/browser.ts'
 import { hostile, syntheticTrace } from './testing/synthetic.ts'
 import { traceReport } from './trace-report.ts'
 
@@ -30,6 +39,18 @@ describe.skipIf(browserProgram === null)(`the view of a trace${browserProgram ==
     await open.close()
   }
   const step = (page: Page): Promise<string | null> => page.locator('output').textContent()
+
+  it('goes on through the steps while the browser refuses to change the URL, which follows later', async () => {
+    await opened(reportOf(raft, 'commit-earlier-term'), async (page) => {
+      await step(page)
+      const allow = await refuseHistory(page)
+      for (const key of ['Home', 'j', 'j']) await page.keyboard.press(key)
+      await expect.poll(() => step(page)).toMatch(/^2 of /)
+      expect(page.url()).not.toContain('step=2')
+      await allow()
+      await page.waitForURL(/step=2$/)
+    })
+  })
 
   it('opens at the violation, and goes through the steps by keys, buttons, the slider and the diagram', async () => {
     const document = reportOf(raft, 'commit-earlier-term')

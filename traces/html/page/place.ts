@@ -1,5 +1,6 @@
 /** Where a reader is: kept in the hash of the URL, so that a link leads there and the browser's buttons go back and forth. */
 import { useCallback, useLayoutEffect, useState } from 'preact/hooks'
+import { currentHash, setHash } from './hash.ts'
 
 export interface PageLocation {
   /** Of a table: the cell whose report is looked at; null: the table itself, or a report on its own. */
@@ -37,15 +38,15 @@ export function writePlace({ cell, view, step, compared, operation, edge }: Page
 
 /** The place, and how to go to another one; what is not said stays. */
 export function usePlace(): readonly [PageLocation, (to: Partial<PageLocation>) => void] {
-  const [place, setPlace] = useState(() => readPlace(location.hash))
+  const [place, setPlace] = useState(() => readPlace(currentHash()))
   useLayoutEffect(() => {
-    const follow = (): void => setPlace(readPlace(location.hash))
+    const follow = (): void => setPlace(readPlace(currentHash()))
     addEventListener('hashchange', follow)
     return () => removeEventListener('hashchange', follow)
   }, [])
   const go = useCallback((to: Partial<PageLocation>) => {
-    const next = { ...readPlace(location.hash), ...to }
-    history.replaceState(null, '', writePlace(next))
+    const next = { ...readPlace(currentHash()), ...to }
+    setHash(writePlace(next), 'replaceState')
     // Every component that asks for the place hears of it.
     dispatchEvent(new HashChangeEvent('hashchange'))
   }, [])

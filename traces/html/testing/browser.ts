@@ -90,3 +90,9 @@ export async function seriousFaults(page: Page): Promise<string[]> {
       ({ id, nodes }) => `${id}: ${nodes.map(({ target, failureSummary }) => `${target.join(' ')} (${failureSummary ?? ''})`).join(', ')}`,
     )
 }
+
+/** Has the browser refuse changes of the URL, as Safari does after too many. Returns what allows them again. */
+export async function refuseHistory(page: Page): Promise<() => Promise<unknown>> {
+  await page.evaluate("void (history.pushState = history.replaceState = () => { throw new DOMException('too often', 'SecurityError') })")
+  return () => page.evaluate('delete history.pushState; delete history.replaceState')
+}

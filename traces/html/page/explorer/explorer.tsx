@@ -18,21 +18,22 @@ import { Controls } from './controls.tsx'
 import { writeRoute } from './route.ts'
 import { Tools } from './tools.tsx'
 import { useExplorer } from './use-explorer.ts'
+import { useLasting } from './use-lasting.ts'
 
 export function Explorer({ document }: { readonly document: ExplorerDocument }): JSX.Element {
   const { model, about, facts, command, initial, initialTotal, example } = document
   const explored = useExplorer()
   const { route, choices, drawn, notice, goTo, change } = explored
   const next = [{ what: 'Come back to this state', command: `${command} --at '${writeRoute(route).slice(1)}'` }]
-  const { tone, ...answer } = verdictOf(choices?.answer ?? null)
+  const here = route.path.slice(0, route.at + 1)
+  // Until the server answers, the steps and the verdict are those of the place that was left.
+  const isStale = choices !== null && choices.from.join('.') !== here.join('.')
+  const { tone, ...answer } = verdictOf(useLasting(isStale) ? null : (choices?.answer ?? null))
   const opening: Opening = { what: `explorer: ${about}`, bugs: [], ...answer, about: [], step: 0, next }
   const header: ReportHeader = { title: model, tone, sentence: answer.headline, facts, command: null, opening }
   const choose = (choice: number | undefined): void => {
     if (choices !== null && choice !== undefined) goTo([...choices.from, choice])
   }
-  const here = route.path.slice(0, route.at + 1)
-  // Until the server answers, the steps are those of the place that was left.
-  const isStale = choices !== null && choices.from.join('.') !== here.join('.')
   const lasso = choices === null || isStale ? null : choices.answer.lasso
   const numbered = choices === null ? [] : keyed(choices.answer.possible)
   useKeys(Object.fromEntries(Array.from({ length: 9 }, (_, i) => [String(i + 1), () => choose(numbered[i]?.choice)])))

@@ -1,6 +1,7 @@
 /** Where somebody is in the explorer, and what the server says of it. */
 import { useCallback, useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { ChoicesAnswer, Path, PathAnswer } from '../../../explorer/api.ts'
+import { setHash } from '../hash.ts'
 import { ask, isRefusal } from './ask.ts'
 import { movedTo, type Route, readDigest, readRoute, wentTo, writeRoute } from './route.ts'
 
@@ -41,7 +42,7 @@ export function useExplorer(): Explored {
   const change = useCallback((next: Route) => {
     say('')
     promised.current = null
-    history.pushState(null, '', writeRoute(next))
+    setHash(writeRoute(next), 'pushState')
     setRoute(next)
   }, [])
   const path = route.path.join('.')
@@ -78,7 +79,7 @@ export function useExplorer(): Explored {
     if (promised.current !== null && promised.current !== digest)
       say('this link led to another state when it was made: the model or its constants are others now')
     promised.current = null
-    history.replaceState(null, '', writeRoute(route, digest))
+    setHash(writeRoute(route, digest), 'replaceState')
   }, [drawn, route])
   return {
     route,
