@@ -3,22 +3,24 @@ import { afterEach, expect, it, vi } from 'vitest'
 import { LimitReached } from '../../core/budget.ts'
 import { check } from '../check.ts'
 import { tuning } from '../engine/compiled/tuning.ts'
-import { type CheckOptions, cell, cells, defineModel, ids } from '../index.ts'
+import { cell, cells, defineModel, ids } from '../index.ts'
 import { KeptSearch } from '../testing/kept-search.ts'
+import * as limiting from './limits.ts'
 
-const memory = vi.hoisted(() => ({ allocationsLeft: 0 }))
+const { limits } = limiting
 
-vi.mock('./limits.ts', async (original) => {
-  const real = await original<typeof import('./limits.ts')>()
-  const reserve = () => {
-    if (memory.allocationsLeft-- <= 0) throw new LimitReached('memory')
+function refuseAfter(allocations: number): void {
+  let left = allocations
+  const reserve = (): void => {
+    if (left-- <= 0) throw new LimitReached('memory')
   }
-  return { ...real, limits: (options: CheckOptions) => ({ ...real.limits(options), reserve }) }
-})
+  vi.spyOn(limiting, 'limits').mockImplementation((options) => ({ ...limits(options), reserve }))
+}
 
 const usual = { ...tuning }
 afterEach(() => {
   Object.assign(tuning, usual)
+  vi.restoreAllMocks()
 })
 
 /** Nearly all successors are new, so that threads that work ahead fill the index beyond where it should have grown. */
@@ -50,7 +52,7 @@ it.each([
   Object.assign(tuning, setting)
   const results = []
   while (results.at(-1)?.limit !== 'states') {
-    memory.allocationsLeft = results.length
+    refuseAfter(results.length)
     results.push(check(words, { workers: 1, maxStates: 100_000, ...options() }))
   }
   const cutShort = results.filter(({ limit, distinct }) => limit === 'memory' && distinct > 100)
