@@ -69,7 +69,13 @@ it.each([
 })
 
 it('files that only have the names of those of a search are left alone', () => {
-  const files = { 'notes/process': 'how we work', 'lists/states': 'Ohio', 'killed/process': '4194305 7', 'killed/states': 'half a block' }
+  const files = {
+    'notes/process': 'how we work',
+    'lists/process': '',
+    'lists/states': 'Ohio',
+    'killed/process': '4194305 7',
+    'killed/states': 'half a block',
+  }
   for (const [name, text] of Object.entries(files)) {
     mkdirSync(join(folder, dirname(name)), { recursive: true })
     writeFileSync(join(folder, name), text)

@@ -30,7 +30,7 @@ export function otherSearcherIn(folder: string): number | null {
 /** Whether a search has been at work in a folder, and was ended before it could tidy up. */
 export function hasNoteIn(folder: string): boolean {
   const file = fileIn(folder)
-  return statSync(file, { throwIfNoEntry: false })?.isFile() === true && /^(\d+ \d*)?$/.test(readFileSync(file, 'utf8'))
+  return statSync(file, { throwIfNoEntry: false })?.isFile() === true && /^\d+ \d*$/.test(readFileSync(file, 'utf8'))
 }
 
 function fileIn(folder: string): string {
