@@ -5,6 +5,7 @@ import { check } from '../check.ts'
 import { tuning } from '../engine/compiled/tuning.ts'
 import { cell, cells, defineModel, ids } from '../index.ts'
 import { KeptSearch } from '../testing/kept-search.ts'
+import { setForTest } from '../testing/settings.ts'
 import * as limiting from './limits.ts'
 
 const { limits } = limiting
@@ -17,9 +18,7 @@ function refuseAfter(allocations: number): void {
   vi.spyOn(limiting, 'limits').mockImplementation((options) => ({ ...limits(options), reserve }))
 }
 
-const usual = { ...tuning }
 afterEach(() => {
-  Object.assign(tuning, usual)
   vi.restoreAllMocks()
 })
 
@@ -49,7 +48,7 @@ it.each([
   ['that leaves its states in a journal', { ...compiled, windowStates: 1 }, () => ({ journal: new KeptSearch(true) })],
   ['by threads', { ...compiled, helpersFrom: 1, roundsMin: 0, isPaced: false, isFirstAtWork: false }, () => ({ workers: 4 })],
 ])('reports what a search %s has found, wherever the memory ends', (_, setting, options) => {
-  Object.assign(tuning, setting)
+  setForTest(tuning, setting)
   const results = []
   while (results.at(-1)?.limit !== 'states') {
     refuseAfter(results.length)

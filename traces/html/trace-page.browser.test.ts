@@ -42,7 +42,7 @@ describe.skipIf(browserProgram === null)(`the view of a trace${browserProgram ==
 
   it('goes on through the steps while the browser refuses to change the URL, which follows later', async () => {
     await opened(reportOf(raft, 'commit-earlier-term'), async (page) => {
-      await step(page)
+      await page.locator('output').waitFor()
       const allow = await refuseHistory(page)
       for (const key of ['Home', 'j', 'j']) await page.keyboard.press(key)
       await expect.poll(() => step(page)).toMatch(/^2 of /)
