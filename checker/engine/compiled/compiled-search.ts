@@ -12,7 +12,7 @@ import { StateLayout } from '../layout.ts'
 import { outside, type Space } from '../space.ts'
 import type { States } from '../state-table.ts'
 import { CompiledStates, LoopStates } from './compiled-states.ts'
-import { Helpers, placesEach } from './helpers.ts'
+import { Helpers, placesEach, type Rounds } from './helpers.ts'
 import { type KeptOptions, type KeptOrbits, KeptStates, type StateStore } from './kept-states.ts'
 import { Knowledge, type StateCheck } from './knowledge.ts'
 import { candidatesMax, roundBytes } from './memory.ts'
@@ -133,15 +133,15 @@ export class CompiledSearch {
     const { module, size } = states
     const expanded = module.expand(from, Math.min(states.reach(from, to), from + tuning.roundStates))
     const done = expanded === 0 ? null : module.settle(from, expanded, sizeMax)
-    if (done !== null) this.#accept(states, size, done)
+    if (done !== null) this.#accept(states, { expanded: done, first: size, parents: module.parents.value })
     states.checkSymmetry(from, done ?? 0)
     return done
   }
 
   /** Many rounds by all threads. */
   #together(helpers: Helpers, states: LoopStates, from: number, to: number, sizeMax: number): number {
-    const run = helpers.explore({ from, to, sizeMax, spare: candidatesMax }, (first, done) => {
-      this.#accept(states, first, done)
+    const run = helpers.explore({ from, to, sizeMax, spare: candidatesMax }, (rounds) => {
+      this.#accept(states, rounds)
       this.#sleep?.allow()
       return this.#knowledge?.isOutdated === false
     })
@@ -149,12 +149,12 @@ export class CompiledSearch {
     return run.reached - from
   }
 
-  /** Tells the engine of a round: of the states that it has found, from `first` on, and how many it has expanded. */
-  #accept(states: LoopStates, first: number, expanded: number): void {
-    const { module, memory, size } = states
+  /** Tells the engine of rounds that are done. */
+  #accept(states: LoopStates, { expanded, first, parents }: Rounds): void {
+    const { memory, size } = states
     this.#count(states)
-    const parents = module.parents.value >>> 2
-    if (size > first) this.#check.discovered(first, memory.words.subarray(parents, parents + size - first))
+    const at = parents >>> 2
+    if (size > first) this.#check.discovered(first, memory.words.subarray(at, at + size - first))
     this.#check.judge.countMemoized(size - first)
     this.#check.space.machine.successors.expansions += expanded
   }

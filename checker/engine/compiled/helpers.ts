@@ -80,6 +80,15 @@ export interface SharedStretch {
   readonly spare: number
 }
 
+/** What some rounds have done. */
+export interface Rounds {
+  /** How many states they have expanded. */
+  readonly expanded: number
+  /** The first of the states that they have found, and the address of the parents of these. */
+  readonly first: number
+  readonly parents: number
+}
+
 let teams = 0
 
 export class Helpers implements IndexWork {
@@ -144,23 +153,27 @@ export class Helpers implements IndexWork {
 
   /**
    * Expands and stores states, as rounds of `expand` and `settle` would.
-   * @param accept is told of each round: the first state that it has found, and how many it has expanded; tells whether to go on
+   * @param accept is told of some rounds at a time; tells whether to go on
    */
-  explore({ from, to, sizeMax, spare }: SharedStretch, accept: (first: number, expanded: number) => boolean): SharedRun {
+  explore({ from, to, sizeMax, spare }: SharedStretch, accept: (rounds: Rounds) => boolean): SharedRun {
     const module = this.#module
     const states = this.#states
     let reached = from
+    let unreported = states.size
     let isBroken: boolean
     const started = performance.now()
     this.#waited = 0
     this.#own.expanded.value = 0
+    const report = (): void => {
+      const [first, before] = [unreported, reached]
+      unreported = states.size
+      reached = module.reached.value >>> 0
+      if (!accept({ expanded: reached - before, first, parents: module.newParents.value })) module.shut()
+    }
     const step = (): boolean => {
       if (module.numberNext() !== 0) return true
-      const { size } = states
-      if (module.acceptNext() === 0) return tuning.isFirstAtWork && this.#own.work() !== 0
-      const before = reached
-      reached = module.reached.value >>> 0
-      if (!accept(size, reached - before)) module.shut()
+      if (module.acceptNext(unreported) === 0) return tuning.isFirstAtWork && this.#own.work() !== 0
+      if (module.isReportDue() !== 0) report()
       return true
     }
     module.open(from, to, this.#roundStates, sizeMax, states.room - spare, states.roomMax)
@@ -170,6 +183,7 @@ export class Helpers implements IndexWork {
       module.shut()
       this.#until(module.isQuiet, step)
       isBroken = module.close() !== 0
+      report()
     }
     // Smaller rounds may get through where states have very many successors.
     if (!isBroken) this.#roundStates = Math.min(Math.ceil(1.25 * this.#roundStates), tuning.roundStates)

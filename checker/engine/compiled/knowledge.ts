@@ -12,11 +12,11 @@ import type { Space } from '../space.ts'
 import type { ListPart } from '../successors.ts'
 import type { LoopStates } from './compiled-states.ts'
 import { HashTable } from './hash-table.ts'
-import { countersApart, KnownLists, line } from './known-lists.ts'
+import { countersApart, KnownLists } from './known-lists.ts'
 import { KnownOutcomes } from './known-outcomes.ts'
 import { KnownVerdicts } from './known-verdicts.ts'
 import { MaskedMap } from './masked-map.ts'
-import { KnownFull } from './memory.ts'
+import { KnownFull, line } from './memory.ts'
 import type { EngineQuestions } from './module.ts'
 import { PartsMap } from './parts-map.ts'
 
@@ -39,7 +39,7 @@ interface Owner {
 }
 
 /** Words of a part, see `PART` in `assembly/places.ts`. */
-const partWords = 7
+const partWords = 6
 /** Words before the counts of actions, see `enabled` in `assembly/counts.ts`. */
 const setWords = 2 * 256
 const [no, yes] = [1, 2]
@@ -54,6 +54,8 @@ export class Knowledge implements EngineQuestions {
   readonly #values: Int32Array
   readonly #parts: readonly ListPart[]
   readonly #partsAt: number
+  /** How often each part was looked up, as far apart as the parts are. */
+  readonly #lookupsAt: number
   readonly #owners: Map<number, Owner> = new Map()
   readonly #byInstance: Map<number, MaskedMap> = new Map()
   readonly #outcomes: KnownOutcomes
@@ -77,6 +79,7 @@ export class Knowledge implements EngineQuestions {
     this.#unpack(states.anyState)
     this.#parts = machine.successors.parts(this.#values)
     this.#partsAt = memory.take(partWords * this.#parts.length)
+    this.#lookupsAt = memory.takeApart(partWords * this.#parts.length)
     for (const [number, part] of this.#parts.entries()) this.#place(part, number)
     const operations = memory.take(1)
     this.#operations = new HashTable(memory, operations, 2, new Int32Array(0))
@@ -85,16 +88,18 @@ export class Knowledge implements EngineQuestions {
     this.#bounded = boundary && newMap()
     const actionWords = Math.ceil(enabled.length / 32)
     const enabledWords = setWords + 32 * actionWords + line
-    this.#enabled = Array.from({ length: check.workers }, () => memory.take(enabledWords) + 4 * setWords)
+    const enabledAt = memory.takeApart(check.workers * enabledWords) + 4 * setWords
+    this.#enabled = Array.from({ length: check.workers }, (_, thread) => enabledAt + 4 * thread * enabledWords)
     module.parts.value = this.#partsAt
     module.partsEnd.value = this.#partsAt + 4 * partWords * this.#parts.length
+    module.lookups.value = this.#lookupsAt - this.#partsAt
     module.operations.value = operations
     module.judged.value = this.#judged.address
     module.bounded.value = this.#bounded?.address ?? 0
     module.hasEnds.value = check.done === null ? 0 : 1
     module.actionWords.value = actionWords
     module.canAsk.value = 1
-    module.enabled.value = this.#enabled[0] as number
+    module.enabled.value = enabledAt
     module.enabledApart.value = 4 * enabledWords
     module.countersApart.value = 4 * countersApart
     this.#outcomes = new KnownOutcomes(states, machine.successors.independence)
@@ -291,7 +296,7 @@ export class Knowledge implements EngineQuestions {
   /** The machine gives up remembering where most lookups are in vain, and has to know of those that the loop answered. */
   #countLookups(part: number, { useful }: ListPart): void {
     const { words } = this.#states.memory
-    const count = (this.#partsAt >>> 2) + partWords * part + 6
+    const count = (this.#lookupsAt >>> 2) + partWords * part
     useful.lookups += words[count] as number
     words[count] = 0
   }

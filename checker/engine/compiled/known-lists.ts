@@ -3,13 +3,11 @@ import { hashPair } from '../../../core/pair-table.ts'
 import type { StateLayout } from '../layout.ts'
 import { entryHead, type SuccessorLists } from '../lists.ts'
 import type { KnownOutcomes } from './known-outcomes.ts'
-import type { CompiledMemory } from './memory.ts'
+import { type CompiledMemory, line } from './memory.ts'
 
 const countersTogether = 256
-/** Words that a processor fetches at once. */
-export const line = 16
 /** Each thread has counters of its own, so many words after those of the one before. */
-export const countersApart: number = countersTogether + 2 * line
+export const countersApart: number = countersTogether + line
 /** Words of a list before its actions. */
 const listHead = 5
 
@@ -95,10 +93,8 @@ export class KnownLists {
     return address
   }
 
-  /** Counters stand together, apart from what other threads read. */
   #counter(): number {
-    if (this.#counters.left === 0)
-      this.#counters = { next: this.#memory.take(this.#workers * countersApart) + 4 * line, left: countersTogether }
+    if (this.#counters.left === 0) this.#counters = { next: this.#memory.takeApart(this.#workers * countersApart), left: countersTogether }
     this.#counters.left--
     this.#counters.next += 4
     return this.#counters.next - 4

@@ -46,6 +46,9 @@ export const placeBytes: number = 2 ** 20
 /** Before it is what threads tell each other, see `assembly/together.ts`. */
 const round = 2 ** 11
 
+/** Words that a processor may fetch at once: a line of its cache, or a pair of them. */
+export const line = 32
+
 /** Thrown where no more can be known of the model. */
 export class KnownFull extends Error {}
 
@@ -120,6 +123,11 @@ export class CompiledMemory<P extends Places = Places> {
     this.#known.next = next
     this.words.fill(0, address >>> 2, next >>> 2)
     return address
+  }
+
+  /** As `take`, for words that one thread keeps writing: other threads would have to fetch whatever stands beside them anew each time. */
+  takeApart(words: number): number {
+    return this.take(words + 2 * line) + 4 * line
   }
 
   /** Writes a word that tells other threads that what it leads to is there. */

@@ -64,6 +64,7 @@ export interface Exports extends IndexWork {
   readonly claimCount: Variable
   readonly parts: Variable
   readonly partsEnd: Variable
+  readonly lookups: Variable
   readonly operations: Variable
   readonly judged: Variable
   readonly bounded: Variable
@@ -134,7 +135,8 @@ export interface SharedExports extends Exports {
   closeIndexing(): void
   openMoving(to: Address, from: Address, bytes: number): void
   numberNext(): number
-  acceptNext(): number
+  acceptNext(unreported: number): number
+  isReportDue(): number
   isOver(): number
   shut(): void
   isQuiet(): number
@@ -150,6 +152,7 @@ export interface SharedExports extends Exports {
   readonly team: Variable
   readonly placesEach: Variable
   readonly reached: Variable
+  readonly newParents: Variable
   readonly expanded: Variable
   readonly isCrowded: Variable
 }

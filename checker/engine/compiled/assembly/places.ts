@@ -4,7 +4,7 @@ import { CANDIDATE } from './heads'
 export let parts: usize = 0
 export let partsEnd: usize = 0
 /** How far behind a part its lookups are counted: each thread has a place of its own for this. */
-export let lookups: usize = 24
+export let lookups: usize = 0
 export let operations: usize = 0
 /** See `known-verdicts.ts`. */
 export let judged: usize = 0
@@ -16,9 +16,8 @@ export let actionWords: u32 = 0
 /** Only the instance that asks the host is safe from meeting an answer that is half written. */
 export let canAsk: u32 = 0
 
-// Of a part of the successors: its map, or where its arguments are taken from: a table by value, its length, and the slot's word, shift and mask; and how
-// often it was looked up there.
-export const PART: usize = 28
+// Of a part of the successors: its map, or where its arguments are taken from: a table by value, its length, and the slot's word, shift and mask.
+export const PART: usize = 24
 // Of a list: where it is counted how often it was the answer, how many successors it has, how many of them are other states, the set of their outcomes, its actions, and the addresses of the
 // effects that lead to these: an outcome, how many operations, for each word the bits to keep and to set, and for each operation word, shift, mask and
 // number. Few effects are in many lists, so that most of what is read again and again stays in the processor's caches.

@@ -6,7 +6,22 @@ import { claim, confirm, EMPTY, KNOWN, withdraw } from './claims'
 import { count, countAnew, cut, edge, generated, terminal } from './counts'
 import { CANDIDATE, Expansion, HELD, headAt, PARENT } from './heads'
 import { fourthOf, STATE, thirdOf, writeState } from './packed'
-import { candidates, claimOf, countLookupsIn, heads, lists, PART, PLACE, parents, parts, partsEnd, rounds, steps, workIn } from './places'
+import {
+  candidates,
+  claimOf,
+  countLookupsIn,
+  heads,
+  lists,
+  lookups,
+  PART,
+  PLACE,
+  parents,
+  parts,
+  partsEnd,
+  rounds,
+  steps,
+  workIn,
+} from './places'
 import { expandInto, firstUnjudged, isFinding } from './search'
 import { asleep, asleepNext, commuting, markIn, noteSleep, outcomes, passSleep, sleepAt, sleepFrom, sleepIn, wanted } from './sleep'
 import { entryCount, fetch, keepLoads, states, tagOf } from './states'
@@ -122,9 +137,10 @@ export function retryRound(round: SharedRound): void {
   const sleep = asleep
   const before = round.leftOut
   workAt(round)
-  for (let i: u32 = 0; i < round.count; i++) {
+  for (let i: u32 = 0, end: u32 = 0; i < round.count; i++) {
     if (headAt(heads, i).successors !== UNKNOWN) continue
-    const done = makeUp(round, i)
+    end = leftOutEnd(round, max(i, end))
+    const done = makeUp(round, i, end)
     if (done === NO_ROOM) {
       round.count = i
       break
@@ -195,7 +211,7 @@ function parentOf(candidate: usize, round: SharedRound): Expansion {
 export function numberRound(round: SharedRound, first: u32, sizeMax: u32): void {
   const place = placeOf(round)
   for (let part = parts, counts = place + LOOKUPS; part < partsEnd; part += PART, counts += PART)
-    store<u32>(part, load<u32>(part, 24) + load<u32>(counts), 24)
+    store<u32>(part + lookups, load<u32>(part + lookups) + load<u32>(counts))
   round.first = first
   round.found = round.won - round.lost
   if (!round.isPlain || first + round.found >= sizeMax) review(round, sizeMax)
@@ -208,11 +224,14 @@ export function numberRound(round: SharedRound, first: u32, sizeMax: u32): void 
 function review(round: SharedRound, sizeMax: u32): void {
   workIn(placeOf(round))
   let id = round.first
-  for (let i: u32 = 0; i < round.count; i++) {
+  for (let i: u32 = 0, end: u32 = 0; i < round.count; i++) {
     const head = headAt(heads, i)
-    if (head.successors === UNKNOWN && makeUp(round, i) <= 0) {
-      round.count = i
-      break
+    if (head.successors === UNKNOWN) {
+      end = leftOutEnd(round, max(i, end))
+      if (makeUp(round, i, end) <= 0) {
+        round.count = i
+        break
+      }
     }
     for (let candidate = head.candidates; candidate < head.candidatesEnd; candidate += CANDIDATE) {
       if (load<usize>(candidate, HELD) === 0) continue
@@ -226,10 +245,15 @@ function review(round: SharedRound, sizeMax: u32): void {
   if (round.leftOut > 0) atomic.add<u32>(LEARNED, 1)
 }
 
-/** Expands a state that was left out, and as many of those after it as need no question. Returns how many, or `NO_ROOM`. */
-function makeUp(round: SharedRound, first: u32): i32 {
-  let end = first + 1
+/** The first state from this one on that was not left out. */
+function leftOutEnd(round: SharedRound, first: u32): u32 {
+  let end = first
   while (end < round.count && headAt(heads, end).successors === UNKNOWN) end++
+  return end
+}
+
+/** Of some states that were left out, expands the first, and as many after it as need no question. Returns how many, or `NO_ROOM`. */
+function makeUp(round: SharedRound, first: u32, end: u32): i32 {
   sleepAt(first === 0 ? round.sleep : headAt(heads, first - 1).sleepEnd)
   return takeIn(round, round.from + first, round.from + end)
 }

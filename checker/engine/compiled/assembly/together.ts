@@ -7,7 +7,7 @@
 
 import { addCounts } from './counts'
 import { indexPushed, indexRange } from './indexing'
-import { heads, PLACE, parents, rounds, scratch, workIn } from './places'
+import { CANDIDATES, candidates, heads, PLACE, parents, rounds, scratch, workIn } from './places'
 import {
   abandon,
   expandRound,
@@ -96,6 +96,9 @@ let own: usize = 0
 let ownSleep: usize = 0
 /** The round after which the stretch has ended early, if it has. */
 let broken: usize = 0
+/** The parents that the host has yet to hear of. They stand where its own candidates would, of which it has none in a stretch. */
+export let newParents: usize = 0
+let isDue = false
 /** The first state that is not accepted yet. */
 export let reached: u32 = 0
 
@@ -114,6 +117,7 @@ function stretch(): Stretch {
 /** Lets all threads expand states of one level. Until `close`, nothing that they read may move. */
 export function open(from: u32, to: u32, each: u32, states: u32, room: u32, roomMax: u32): void {
   own = scratch
+  newParents = candidates
   ownSleep = asleep
   broken = 0
   reached = from
@@ -176,13 +180,17 @@ export function numberNext(): bool {
   return true
 }
 
-/** Makes the next round part of the search, if it is stored. The parents of its new states are then where `settle` leaves them. */
-export function acceptNext(): bool {
+/**
+ * Makes the next round part of the search, if it is stored.
+ * @param unreported the first state that the host has not heard of
+ */
+export function acceptNext(unreported: u32): bool {
   if (!hasCome(accepted, STORED)) return false
   const round = roundOf(accepted)
   const place = placeOf(round)
-  memory.copy(parents, place + (parents - scratch), 4 * <usize>round.found)
+  memory.copy(newParents + 4 * <usize>(round.first - unreported), place + (parents - scratch), 4 * <usize>round.found)
   resize(round.first + round.found)
+  isDue = !round.isPlain || size - unreported >= CANDIDATES / 2
   addCounts(round.generated, round.terminal, round.cut, round.edge)
   appendSleep(place + SLEEP, round.asleepEnd)
   for (let pair = place + WANTED; pair < round.wantedEnd; pair += 8) learnCommuting(load<u32>(pair), load<u32>(pair, 4))
@@ -191,6 +199,14 @@ export function acceptNext(): bool {
   advance(round, accepted++, FREE)
   ring(OTHERS_BELL)
   return true
+}
+
+/**
+ * Whether to tell the host of the rounds that were accepted. No other thread can, so many are told at once; but not while the model is being asked,
+ * since the machine decides by up-to-date counts whether remembering pays.
+ */
+export function isReportDue(): bool {
+  return isDue
 }
 
 /** Whether the stretch goes no further. */
