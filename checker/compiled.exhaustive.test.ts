@@ -199,6 +199,29 @@ it.each([
   expect(JSON.stringify(found.states) === JSON.stringify(expected.states)).toBe(true)
 })
 
+/** All is known of it after a few levels, as of most large models. Only then are many rounds reported at once. */
+const sliders = defineModel({
+  name: 'sliders',
+  about: 'Sliders that move independently',
+  state: () => ({ slider: cells(9, 0) }),
+  actions: (on) => ({
+    push: on.action({
+      each: ids(9),
+      when: (s, i) => s.slider[i] < 3,
+      then: (s, i) => {
+        s.slider[i] += 1
+      },
+    }),
+  }),
+  properties: (on) => ({ low: on.always('the first slider stops at 3', (s) => s.slider[0] <= 3) }),
+})
+
+it('gives states their parents where threads need not ask the model', () => {
+  const { parents } = explored(sliders, { ...byOthers, workers: 2 }, 100_000)
+  expect(parents.length).toBeGreaterThan(100_000)
+  expect(parents.join() === explored(sliders, inJavaScript, 100_000).parents.join()).toBe(true)
+})
+
 /** On every level, the model has to be asked about states that follow each other. */
 const gears = (isBroken = false) =>
   defineModel({
