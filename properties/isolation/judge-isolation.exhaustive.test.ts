@@ -1,5 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
+import { clock } from '../../core/clock.ts'
 import { effort } from '../../core/testing/effort.ts'
 import type { Value } from '../../core/value.ts'
 import { storyOfLevel } from './evidence/story-of-level.ts'
@@ -269,9 +270,9 @@ describe('limits', () => {
     )
     // Each look at the clock takes 8 ms, however busy the machine is.
     let now = 0
-    const clock = vi.spyOn(performance, 'now').mockImplementation(() => (now += 8))
+    const ticking = vi.spyOn(clock, 'now').mockImplementation(() => (now += 8))
     const { levels } = judgeIsolation(hard, { levels: ['read-uncommitted', 'strong-session-snapshot-isolation'], limits: { seconds: 0.5 } })
-    clock.mockRestore()
+    ticking.mockRestore()
     expect(levels.map(({ verdict }) => verdict)).toEqual(['holds', 'unknown'])
   })
 
