@@ -222,6 +222,11 @@ it('gives states their parents where threads need not ask the model', () => {
   expect(parents.join() === explored(sliders, inJavaScript, 100_000).parents.join()).toBe(true)
 })
 
+it('finds all states again in an index that threads have made in several batches', () => {
+  Object.assign(tuning, together, { pilesEach: 1, hasSleepSets: false })
+  expect(check(sliders, { workers: 2 })).toMatchObject({ distinct: 4 ** 9, workers: 2 })
+})
+
 /** On every level, the model has to be asked about states that follow each other. */
 const gears = (isBroken = false) =>
   defineModel({

@@ -93,13 +93,13 @@ export class CompiledStates extends LoopStates<IndexedPlaces> {
   /** For how many states there is room until the index has to grow. */
   room = 0
   #entries = 0
-  /** Where the states begin. */
+  /** Where the states begin: after the largest index that the memory had room for at first, since what nobody has touched costs nothing. */
   #first: number
 
   private constructor(layout: StateLayout, memory: CompiledMemory<IndexedPlaces>, module: Exports, options: CompiledOptions) {
     super(layout, memory, module)
     this.#options = options
-    this.#first = memory.places.index
+    this.#first = memory.places.index + 4 * memory.places.indexMax
     module.index.value = memory.places.index
     module.claimCount.value = options.places * candidatesMax
     module.scratch.value = memory.places.round
@@ -208,12 +208,12 @@ export class CompiledStates extends LoopStates<IndexedPlaces> {
     return this.memory.grow()
   }
 
-  /** The states move on to make room for the index, so that all memory that was ever touched is in use. */
+  /** Once the memory has grown, the states move on as far as the index needs, so that all memory that was ever touched is in use. */
   #reindex(): void {
     const { module, memory } = this
-    const first = memory.places.index + 4 * this.#entries
+    const first = Math.max(this.#first, memory.places.index + 4 * this.#entries)
     const work = this.#options.helpers(this) ?? module
-    work.move(first, this.#first, 4 * this.layout.words * this.size)
+    if (first > this.#first) work.move(first, this.#first, 4 * this.layout.words * this.size)
     this.#first = first
     module.states.value = first
     module.entryCount.value = this.#entries

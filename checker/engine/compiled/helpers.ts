@@ -12,7 +12,7 @@ import type { SharedRun } from './pace.ts'
 import { tuning } from './tuning.ts'
 
 const workersMax = 64
-/** A thread takes about 16 MB. There is one at most for so much memory, so that they take little of it from the states. */
+/** A thread takes about 20 MB. There is one at most for so much memory, so that they take little of it from the states. */
 const bytesPerWorker = 2 ** 27
 /** For more bytes of parts than these, there is no room in the place of a round. */
 const partsMax = 2 ** 16
@@ -205,9 +205,17 @@ export class Helpers implements IndexWork {
   }
 
   indexStates(): void {
-    this.#module.openIndexing(Math.min(this.#threads.length + 1, availableParallelism()))
-    this.#finish()
-    this.#module.closeIndexing()
+    const module = this.#module
+    const { size } = this.#states
+    const batch = (this.#threads.length + 1) * Math.min(tuning.pilesEach, module.placesEach.value) * module.PILE_STATES.value
+    for (let from = 0; from < size; from += batch) {
+      const to = Math.min(from + batch, size)
+      module.openSorting(from, to)
+      this.#finish()
+      module.openEntering(from, to)
+      this.#finish()
+    }
+    module.closeIndexing()
   }
 
   end(): void {

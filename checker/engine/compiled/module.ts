@@ -131,7 +131,8 @@ export interface VisitedExports {
 /** What the module for several threads has besides, see `assembly/together.ts`. */
 export interface SharedExports extends Exports {
   open(from: number, to: number, each: number, sizeMax: number, room: number, roomMax: number): void
-  openIndexing(ranges: number): void
+  openSorting(from: number, to: number): void
+  openEntering(from: number, to: number): void
   closeIndexing(): void
   openMoving(to: Address, from: Address, bytes: number): void
   numberNext(): number
@@ -146,6 +147,7 @@ export interface SharedExports extends Exports {
 
   readonly PLACE: Variable
   readonly CANDIDATES: Variable
+  readonly PILE_STATES: Variable
   readonly FIRST_BELL: Variable
   readonly rounds: Variable
   readonly thread: Variable

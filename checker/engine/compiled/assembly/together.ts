@@ -6,7 +6,7 @@
  */
 
 import { addCounts } from './counts'
-import { indexPushed, indexRange } from './indexing'
+import { emptyRange, enterPile, indexPushed, PILE_STATES, RANGES, sortStates } from './indexing'
 import { CANDIDATES, candidates, heads, PLACE, parents, rounds, scratch, workIn } from './places'
 import {
   abandon,
@@ -28,6 +28,7 @@ import { appendSleep, asleep, learnCommuting, passSleep, sleepAt } from './sleep
 import { move, resize, size } from './states'
 import { learn, tell } from './told'
 
+export { PILE_STATES } from './indexing'
 export * from './search'
 
 /** The number of this thread and of its team, and how many places each thread has. */
@@ -62,15 +63,16 @@ class Stretch {
   from: u32 = 0
   to: u32 = 0
   each: u32 = 0
-  /** Where its sleep sets begin, how many states there are to index, or how far its bytes move. */
+  /** Where its sleep sets begin, the first state of its batch, or how far its bytes move. */
   offset: usize = 0
-  /** With more states than these, no round is begun. */
+  /** With more states than these, no round is begun; or the first state after its batch. */
   room: u32 = 0
 }
 
 const EXPANDING: u32 = 0
-const INDEXING: u32 = 1
-const MOVING: u32 = 2
+const SORTING: u32 = 1
+const ENTERING: u32 = 2
+const MOVING: u32 = 3
 
 // How far the round in a place has come.
 const FREE: u32 = 0
@@ -129,18 +131,24 @@ export function open(from: u32, to: u32, each: u32, states: u32, room: u32, room
   begin(EXPANDING, from, to, each, asleep)
 }
 
-export function openIndexing(ranges: u32): void {
-  store<u32>(pushed(), 0)
-  begin(INDEXING, 0, ranges, 1, size)
+/** For a batch of states, see `indexing.ts`. Each pile takes a place, since there are no rounds while the index is made. */
+export function openSorting(from: u32, to: u32): void {
+  if (from === 0) store<u32>(pushed(), 0)
+  begin(SORTING, from, to, PILE_STATES, 0)
+}
+
+export function openEntering(from: u32, to: u32): void {
+  stretch().room = to
+  begin(ENTERING, 0, RANGES, 1, from)
 }
 
 export function closeIndexing(): void {
   indexPushed(pushed())
 }
 
-/** In the first place, which has no round while the index is made. */
+/** In the first place, after the hashes of a pile. */
 function pushed(): usize {
-  return rounds + SLEEP
+  return rounds + SLEEP + 4 * PILE_STATES
 }
 
 /** For bytes that move to where none of them is. */
@@ -299,7 +307,8 @@ function perform(number: u32, place: usize): void {
   const now = stretch()
   const from = now.from + (number - now.first) * now.each
   const to = from + min(now.to - from, now.each)
-  if (now.task === INDEXING) indexRange(<u32>now.offset, from, now.to, place, pushed())
+  if (now.task === SORTING) sortStates(from, to, rounds + <usize>(number - now.first) * PLACE, place + SLEEP)
+  else if (now.task === ENTERING) enterBatch(from, <u32>now.offset, now.room)
   else if (now.task === MOVING) move(<usize>from + now.offset, from, to - from)
   else {
     if (now.first !== lastStretch) {
@@ -314,6 +323,11 @@ function perform(number: u32, place: usize): void {
     atomic.store<usize>(AT_HAND + 4 * (number % AT_HAND_MAX), place)
     advance(roundIn(place), number, CLAIMED)
   }
+}
+
+function enterBatch(range: u32, from: u32, to: u32): void {
+  if (from === 0) emptyRange(range)
+  for (let pile = rounds, id = from; id < to; id += PILE_STATES, pile += PLACE) enterPile(pile, range, pushed())
 }
 
 function ownPlace(number: u32): usize {
