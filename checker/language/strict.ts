@@ -4,6 +4,7 @@
  */
 import { UserError } from '../../core/errors.ts'
 import { suggest } from '../../core/names.ts'
+import { familyMethods } from './family-methods.ts'
 import type { StateObject, StateShape } from './state.ts'
 
 /** What promises, JSON, test libraries and debuggers ask of any object. */
@@ -49,7 +50,8 @@ function strict(slots: object, prototype: object, path = ''): object {
     const value: unknown = member.value
     if (typeof value !== 'object' || value === null) return [name, member] as const
     const full = path === '' ? name : `${path}[${name}]`
-    const held = Object.getPrototypeOf(value) === Array.prototype ? strict(value, familyPrototype(name), name) : value
+    const held =
+      Object.getPrototypeOf(value) === Array.prototype ? strict(value, familyPrototype(name, value as readonly unknown[]), name) : value
     const set = (): never => {
       throw new UserError('bad-operation', `assigns ${full}, which is not a cell; call its operations instead`)
     }
@@ -58,22 +60,14 @@ function strict(slots: object, prototype: object, path = ''): object {
   return Object.preventExtensions(Object.create(prototype, Object.fromEntries(members)))
 }
 
-/** What families have beside the methods of arrays. */
-const familyMethods = Object.create(Array.prototype, {
-  count: {
-    value(this: readonly unknown[], test: (member: unknown, index: number) => boolean): number {
-      return this.filter((member, index) => test(member, index)).length
-    },
-  },
-}) as object
-
-function familyPrototype(family: string): object {
+function familyPrototype(family: string, members: readonly unknown[]): object {
+  const readers = Array.from(members.keys(), (index) => Object.getOwnPropertyDescriptor(members, index)?.get ?? (() => members[index]))
   const refusal = (name: string): string =>
     isIndex(name)
       ? `${family} has no member ${name}`
       : `${family} is a family of slots: unknown member "${name}"; did you mean ${family}[i].${name}?`
   // Looking past the end is how lists are read.
-  return strictPrototype(familyMethods, refusal, isIndex)
+  return strictPrototype(familyMethods(readers), refusal, isIndex)
 }
 
 function isIndex(name: string): boolean {
