@@ -223,8 +223,17 @@ it('gives states their parents where threads need not ask the model', () => {
 })
 
 it('finds all states again in an index that threads have made in several batches', () => {
-  Object.assign(tuning, together, { pilesEach: 1, hasSleepSets: false })
+  Object.assign(tuning, together, { pilesEach: 1 })
+  const made = vi.spyOn(CompiledStates, 'of')
   expect(check(sliders, { workers: 2 })).toMatchObject({ distinct: 4 ** 9, workers: 2 })
+  const states = made.mock.results.at(-1)?.value as CompiledStates
+  made.mockRestore()
+  const words = new Int32Array(states.layout.words)
+  const lost = ids(states.size).filter((state) => {
+    states.get(state, words)
+    return states.find(words) !== state
+  })
+  expect(lost.length).toBe(0)
 })
 
 /** On every level, the model has to be asked about states that follow each other. */
