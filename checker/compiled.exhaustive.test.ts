@@ -5,6 +5,7 @@
  * FUZZ_SEED=7 EFFORT=50 npx vitest run checker/compiled.exhaustive.test.ts   looks further.
  */
 import { readFileSync } from 'node:fs'
+import { availableParallelism } from 'node:os'
 import fc from 'fast-check'
 import omit from 'lodash/omit.js'
 import { afterEach, describe, expect, it, vi } from 'vitest'
@@ -44,7 +45,7 @@ afterEach(() => {
 
 const inJavaScript = { from: Number.POSITIVE_INFINITY }
 const always = { from: 1, statesPerList: 0, workers: 1 }
-const together = { ...always, helpersFrom: 1, roundsMin: 1, isPaced: false }
+const together = { ...always, helpersFrom: 1, threadsMax: 64, roundsMin: 1, isPaced: false }
 const byOthers = { ...together, isFirstAtWork: false }
 const settings = [
   { ...always, roundStates: 1, hasSleepSets: true },
@@ -392,6 +393,11 @@ it('has fewer workers where they would take much of the memory', () => {
   Object.assign(tuning, together)
   const memoryBytes = 2 ** 27 * Math.ceil(process.memoryUsage.rss() / 2 ** 27 + 2)
   expect(check(counters, { workers: 64, memoryBytes, maxStates: 2000 }).workers).toBe(memoryBytes / 2 ** 27)
+})
+
+it('has no more workers than cores', () => {
+  Object.assign(tuning, together, { threadsMax: usual.threadsMax })
+  expect(check(counters, { workers: 1000, maxStates: 2000 }).workers).toBeLessThanOrEqual(availableParallelism())
 })
 
 interface Explored {

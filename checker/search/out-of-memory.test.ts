@@ -46,7 +46,11 @@ it.each([
   ['in JavaScript', { from: Number.POSITIVE_INFINITY }, () => ({})],
   ['by the compiled loop', compiled, () => ({})],
   ['that leaves its states in a journal', { ...compiled, windowStates: 1 }, () => ({ journal: new KeptSearch(true) })],
-  ['by threads', { ...compiled, helpersFrom: 1, roundsMin: 0, isPaced: false, isFirstAtWork: false }, () => ({ workers: 4 })],
+  [
+    'by threads',
+    { ...compiled, helpersFrom: 1, threadsMax: 4, roundsMin: 0, isPaced: false, isFirstAtWork: false },
+    () => ({ workers: 4 }),
+  ],
 ])('reports what a search %s has found, wherever the memory ends', (_, setting, options) => {
   setForTest(tuning, setting)
   const results = []

@@ -28,7 +28,7 @@ const movesMax = 16
 
 /** How many of the threads that are asked for may take part in a search with so much memory. */
 export function workersWithin(bytes: number, asked: number): number {
-  return clamp(Math.floor(bytes / bytesPerWorker), 1, Math.min(asked, workersMax))
+  return clamp(Math.floor(bytes / bytesPerWorker), 1, Math.min(asked, tuning.threadsMax, workersMax))
 }
 
 /** How many rounds each of so many threads can have at hand: all together `AT_HAND_MAX`, so that they go on for long while one has lost its core. */

@@ -1,9 +1,11 @@
 /** When the compiled loop takes part in a search, and what it works with. */
+import { availableParallelism } from 'node:os'
 
-/** Tests set these lower, to see the loop at work on small models. */
+/** Tests change these, to see the loop at work on small models. */
 export const tuning: {
   from: number
   helpersFrom: number
+  threadsMax: number
   roundsMin: number
   statesPerList: number
   roundStates: number
@@ -23,6 +25,8 @@ export const tuning: {
   statesPerList: 5,
   /** After each so many states another thread joins in, if it may: these take time to start, too. */
   helpersFrom: 50_000,
+  /** More threads than cores take turns, and hold each other up. */
+  threadsMax: availableParallelism(),
   /** Fewer rounds than these are left to one thread. */
   roundsMin: 4,
   /** States of a round: few, so that what it works with stays in the processor's caches. */
