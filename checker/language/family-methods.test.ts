@@ -1,5 +1,6 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { cells, check, defineModel } from '../index.ts'
 import { familyMethods } from './family-methods.ts'
 
 /** What a method gives or throws, and which members it has read, in their order. */
@@ -46,4 +47,15 @@ it.each(['indexOf', 'includes'])('%s reads and gives what that of arrays does', 
 it('counts the members of which something is true', () => {
   const test = (member: number, index: number) => member > index
   expect(called(true, [3, 0, 5], 'count', () => [test])).toEqual({ result: 2, log: [0, 1, 2] })
+})
+
+it('gives the members of a family of families as an index does', () => {
+  const grid = defineModel({
+    name: 'grid',
+    about: 'Two rows of cells',
+    state: () => ({ rows: { ...cells(2, [0]), members: [cells(2, 0), cells(2, 1)] } }),
+    actions: (on) => ({ wait: on.action({ then: () => {} }) }),
+    properties: (is) => ({ same: is.always((s) => s.rows.every((row, index) => row === s.rows[index])) }),
+  })
+  expect(check(grid).verdict).toBe('holds')
 })

@@ -5,25 +5,26 @@
 
 type Visitor = (member: unknown, index: number, family: unknown) => unknown
 
-/** @param members what reads each of them */
-export function familyMethods(members: readonly (() => unknown)[]): object {
+/** @param readers for each member, what reads it */
+export function familyMethods(readers: readonly (() => unknown)[]): object {
   const visiting = (name: 'every' | 'some' | 'findIndex' | 'map'): object =>
     function (this: unknown, visit: Visitor, self?: unknown): unknown {
-      // Arrays refuse what is no function in better words than calling it would.
-      if (typeof visit !== 'function') return members.map(visit)
-      return (members[name] as typeof members.map)((read, index) => visit.call(self, read(), index, this))
+      // Throws the error that arrays throw.
+      if (typeof visit !== 'function') return readers.map(visit)
+      return (readers[name] as typeof readers.map)((read, index) => visit.call(self, read(), index, this))
     }
   const methods = {
     every: visiting('every'),
     some: visiting('some'),
     findIndex: visiting('findIndex'),
     map: visiting('map'),
-    count: (test: (member: unknown, index: number) => boolean): number => members.filter((read, index) => test(read(), index)).length,
+    count: (test: (member: unknown, index: number) => boolean): number => readers.filter((read, index) => test(read(), index)).length,
     indexOf(value: unknown, from?: number): number {
-      return from === undefined ? members.findIndex((read) => read() === value) : Array.prototype.indexOf.call(this, value, from)
+      return from === undefined ? readers.findIndex((read) => read() === value) : Array.prototype.indexOf.call(this, value, from)
     },
     includes(value: unknown, from?: number): boolean {
-      return from === undefined ? members.some((read) => [read()].includes(value)) : Array.prototype.includes.call(this, value, from)
+      // Unlike `===`, it finds NaN.
+      return from === undefined ? readers.some((read) => [read()].includes(value)) : Array.prototype.includes.call(this, value, from)
     },
   }
   return Object.create(Array.prototype, Object.fromEntries(Object.entries(methods).map(([name, value]) => [name, { value }]))) as object

@@ -42,26 +42,26 @@ function ownMembers(receiver: object): readonly string[] {
 export function strictShape(shape: StateShape, isOptional: (name: string) => boolean): StateShape {
   const refusal = (name: string, state: object): string => `unknown slot "${name}"${suggest(name, Object.keys(state))}`
   const prototype = strictPrototype(Object.prototype, refusal, isOptional)
-  return { ...shape, build: (access) => strict(shape.build(access), prototype) as StateObject }
+  return { ...shape, build: (access) => strict(shape.build(access), () => prototype) as StateObject }
 }
 
-function strict(slots: object, prototype: object, path = ''): object {
-  const members = Object.entries(Object.getOwnPropertyDescriptors(slots)).map(([name, member]) => {
+function strict(slots: object, prototypeOf: (members: PropertyDescriptorMap) => object, path = ''): object {
+  const entries = Object.entries(Object.getOwnPropertyDescriptors(slots)).map(([name, member]) => {
     const value: unknown = member.value
     if (typeof value !== 'object' || value === null) return [name, member] as const
     const full = path === '' ? name : `${path}[${name}]`
-    const held =
-      Object.getPrototypeOf(value) === Array.prototype ? strict(value, familyPrototype(name, value as readonly unknown[]), name) : value
+    const held = Object.getPrototypeOf(value) === Array.prototype ? strict(value, (members) => familyPrototype(name, members), name) : value
     const set = (): never => {
       throw new UserError('bad-operation', `assigns ${full}, which is not a cell; call its operations instead`)
     }
     return [name, { get: () => held, set, enumerable: true }] as const
   })
-  return Object.preventExtensions(Object.create(prototype, Object.fromEntries(members)))
+  const members: PropertyDescriptorMap = Object.fromEntries(entries)
+  return Object.preventExtensions(Object.create(prototypeOf(members), members))
 }
 
-function familyPrototype(family: string, members: readonly unknown[]): object {
-  const readers = Array.from(members.keys(), (index) => Object.getOwnPropertyDescriptor(members, index)?.get ?? (() => members[index]))
+function familyPrototype(family: string, { length: _, ...members }: PropertyDescriptorMap): object {
+  const readers = Object.values(members).map(({ get, value }) => get ?? (() => value as unknown))
   const refusal = (name: string): string =>
     isIndex(name)
       ? `${family} has no member ${name}`
