@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { canonicalKey, type Json } from '../../core/json.ts'
-import { PlainInterner } from './interner.ts'
+import { CollectionInterner, PlainInterner } from './interner.ts'
 
 const value = fc.jsonValue({ maxDepth: 2 }).map((each) => each as Json)
 
@@ -37,4 +37,18 @@ describe('an interner', () => {
     expect(interner.size).toBe(0)
     expect(interner.idOf(null)).toBe(0)
   })
+})
+
+it('numbers collections as it would any other lists, and gives them back frozen', () => {
+  // More than ten elements, so that the numbers of two can look like that of one.
+  const element = fc.oneof(fc.nat(12), fc.constantFrom('1', '1,2', null, [], [1], { a: 1, b: 2 }, { b: 2, a: 1 }))
+  fc.assert(
+    fc.property(fc.array(fc.array(element, { maxLength: 2 }), { minLength: 100, maxLength: 200 }), (lists) => {
+      const [collections, plain] = [new CollectionInterner(), new PlainInterner()]
+      expect(lists.map((list) => collections.idOf(list))).toEqual(lists.map((list) => plain.idOf(list)))
+      const values = Array.from({ length: collections.size }, (_, id) => collections.value(id))
+      expect(JSON.stringify(values)).toBe(JSON.stringify(plain.values))
+      expect(values.flatMap((list) => [list, ...(list as Json[])]).every(Object.isFrozen)).toBe(true)
+    }),
+  )
 })

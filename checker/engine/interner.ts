@@ -4,7 +4,7 @@ import { canonicalKey, frozen, type Json, type Reveal, revealed } from '../../co
 import type { TermPatch } from './patches.ts'
 import type { TermTable } from './terms.ts'
 
-/** Keeps the objects: for arguments and for the values of accumulators, which functions get as they are. */
+/** Keeps the objects: for arguments, elements and the values of accumulators, which functions get as they are. */
 export class PlainInterner extends Interner<Json> {
   constructor() {
     super((value) => canonicalKey(value))
@@ -16,6 +16,32 @@ export class PlainInterner extends Interner<Json> {
     const key = canonicalKey(data, path)
     // Most values are known, and freezing them takes longer than finding them.
     return this.known(key) ?? this.add(key, frozen(data, key))
+  }
+}
+
+/** Knows bags, fifos and sets by the numbers of their elements: a text of all that is in one takes longer to make and to look up. */
+export class CollectionInterner {
+  readonly #elements: PlainInterner = new PlainInterner()
+  readonly #ids: Map<string, number> = new Map()
+  readonly #values: Json[] = []
+
+  get size(): number {
+    return this.#values.length
+  }
+
+  /** @throws UserError `not-plain-data`, naming `path` and what is inside of the element */
+  idOf(elements: unknown, path?: string, reveal?: Reveal): number {
+    const numbers: number[] = []
+    for (const element of elements as readonly unknown[]) numbers.push(this.#elements.idOf(element, path, reveal))
+    const key = numbers.join()
+    const known = this.#ids.get(key)
+    if (known !== undefined) return known
+    this.#ids.set(key, this.size)
+    return this.#values.push(Object.freeze(numbers.map((number) => this.#elements.value(number)))) - 1
+  }
+
+  value(id: number): Json {
+    return this.#values[id] as Json
   }
 }
 

@@ -62,5 +62,7 @@ export function changesOf(given: unknown): readonly DraftChange[] {
 }
 
 function isPrefix(path: readonly string[], of: readonly string[]): boolean {
-  return path.length <= of.length && path.every((key, i) => key === of[i])
+  // Paths are frozen, and `every` is slow for such arrays.
+  for (let i = 0; i < path.length; i++) if (path[i] !== of[i]) return false
+  return true
 }

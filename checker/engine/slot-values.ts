@@ -6,10 +6,10 @@ import { invariant } from '../../core/invariant.ts'
 import type { Json, Reveal } from '../../core/json.ts'
 import { PairMap } from '../../core/pair-map.ts'
 import { blame } from '../blame.ts'
-import type { AccumulatorKind } from '../language/collections.ts'
+import { type AccumulatorKind, isCollection } from '../language/collections.ts'
 import type { StateShape } from '../language/state.ts'
 import type { DraftChange } from './drafts.ts'
-import { PlainInterner, TermInterner } from './interner.ts'
+import { CollectionInterner, PlainInterner, TermInterner } from './interner.ts'
 import { affects, changesOf, type EngineOperation } from './operations.ts'
 import { TermPatch } from './patches.ts'
 import type { Query } from './projections.ts'
@@ -22,6 +22,13 @@ interface KnownOperation extends EngineOperation {
   readonly apply: (value: number, where: string) => number
 }
 
+type FamilyValues = CollectionInterner | PlainInterner | TermInterner
+
+function valuesFor(kind: AccumulatorKind | null, terms: TermTable): FamilyValues {
+  if (kind === null) return new TermInterner(terms)
+  return isCollection(kind) ? new CollectionInterner() : new PlainInterner()
+}
+
 export class SlotValues implements TrackedValues {
   readonly terms: TermTable = new TermTable()
   readonly families: readonly string[]
@@ -31,7 +38,7 @@ export class SlotValues implements TrackedValues {
   fresh = true
   readonly #slots: StateShape['slots']
   /** By family. */
-  readonly #values: readonly (PlainInterner | TermInterner)[]
+  readonly #values: readonly FamilyValues[]
   readonly #kinds: readonly (AccumulatorKind | null)[]
   readonly #arguments: PlainInterner = new PlainInterner()
   readonly #operations: KnownOperation[] = []
@@ -53,7 +60,7 @@ export class SlotValues implements TrackedValues {
       const slot = slots.find((candidate) => candidate.family === family)?.slot
       return slot?.kind === 'accumulator' ? slot.type : null
     })
-    this.#values = this.#kinds.map((kind) => (kind === null ? new TermInterner(this.terms) : new PlainInterner()))
+    this.#values = this.#kinds.map((kind) => valuesFor(kind, this.terms))
   }
 
   get bytes(): number {
@@ -69,7 +76,7 @@ export class SlotValues implements TrackedValues {
   needsMoreBits(): boolean {
     let isOutgrown = false
     for (let family = 0; family < this.#values.length; family++) {
-      const { size } = this.#values[family] as PlainInterner | TermInterner
+      const { size } = this.#values[family] as FamilyValues
       if (size <= (this.#rooms[family] ?? 0)) continue
       this.#rooms[family] = 2 ** Math.ceil(Math.log2(size))
       isOutgrown = true
@@ -90,7 +97,7 @@ export class SlotValues implements TrackedValues {
 
   /** The values of a family from the one with this number on. */
   *valuesOf(family: number, from: number): Generator<Json, void, void> {
-    const values = this.#values[family] as PlainInterner | TermInterner
+    const values = this.#values[family] as FamilyValues
     for (let id = from; id < values.size; id++) yield values.value(id)
   }
 
@@ -173,8 +180,8 @@ export class SlotValues implements TrackedValues {
     return affects(this.operationAt(operation), query, (argument) => this.argumentValue(argument)) ? -1 : before
   }
 
-  #of(slot: number): PlainInterner | TermInterner {
-    return this.#values[this.familyOf[slot] as number] as PlainInterner | TermInterner
+  #of(slot: number): FamilyValues {
+    return this.#values[this.familyOf[slot] as number] as FamilyValues
   }
 
   #ofCell(slot: number): TermInterner {

@@ -174,8 +174,8 @@ function requirePattern(given: unknown): object {
 }
 
 const elementQueries = {
-  members: (value: Json): Json =>
-    (value as Elements).filter((element, i, all) => i === 0 || canonicalKey(all[i - 1]) !== canonicalKey(element)),
+  // By way of a copy, since `filter` is slow for frozen arrays.
+  members: (value: Json): Json => [...(value as Elements)].filter((element, i, all) => i === 0 || !sameJson(all[i - 1], element)),
   size: (value: Json): Json => (value as Elements).length,
   has: (value: Json, element: Json): Json => indexOf(value as Elements, element) >= 0,
   where: (value: Json, pattern: Json): Json => (elementQueries.members(value) as Elements).filter((element) => matches(element, pattern)),
@@ -243,6 +243,11 @@ export const inboxKind: AccumulatorKind = {
   name: 'inbox',
   takes: 'deliver',
   operations: { ...setKind.operations, deliver: (value) => value },
+}
+
+/** Whether the values of a kind are lists of elements. Not by its name, which a kind of a user's may have, too. */
+export function isCollection({ operations }: AccumulatorKind): boolean {
+  return [bagKind, fifoKind, setKind, inboxKind].some((kind) => kind.operations === operations)
 }
 
 /** The elements of a list, or of a collection as models see it, where a bag shows equal ones once. */
