@@ -31,7 +31,7 @@ export function* lassosAmong(search: Search, { initial, depth, how }: Sample): G
   // In a space of its own, since expanding a state stores what comes after it.
   const space = new Space(met.machine, limits.reserve)
   limits.reserve(4 * size)
-  const parents = new PerState(search.limits.reserve)
+  const parents = new PerState()
   for (let state = 0; state < size; state++) {
     invariant(space.add(met.peek(state)) === state, 'different states get the numbers that they have already, in order')
     parents.set(state, initial.has(state) ? -1 : 0)

@@ -18,7 +18,7 @@ import { StateBlocks } from './state-blocks.ts'
 export function* bfs(search: Search): SearchRun {
   const { space, judge, findings, limits, journal } = search
   const saved = journal?.saved?.checkpoint ?? null
-  const parents = new PerState(limits.reserve)
+  const parents = new PerState()
   const recorder = journal && new JournalRecorder(search, journal, parents)
   const pacer = new ProgressTimer()
   const growth = new GrowthWatch(space)

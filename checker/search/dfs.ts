@@ -9,9 +9,9 @@ import { judgeSteps, judgeTerminal, PerState, ProgressTimer, progressOf, type Se
 export function* dfs(search: Search): SearchRun {
   const { space, judge, findings, limits } = search
   const { table } = space
-  const parents = new PerState(limits.reserve)
-  const depths = new PerState(limits.reserve)
-  const stack = new PerState(limits.reserve)
+  const parents = new PerState()
+  const depths = new PerState()
+  const stack = new PerState()
   const pacer = new ProgressTimer()
   const bounded = Number.isFinite(limits.maxDepth)
   let height = 0

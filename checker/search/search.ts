@@ -108,18 +108,13 @@ export function judgeSteps(search: Search, depth: number, from: number): void {
   }
 }
 
-/** One integer per state, in pieces, so that nothing is copied where there are many. */
+/** One integer per state, in pieces, so that nothing is copied where there are many. No limit refuses a piece: a state that was found must get its parent. */
 export class PerState {
   /** Those of states that are kept elsewhere are empty. */
   readonly #pieces: Int32Array[] = [new Int32Array(64)]
-  readonly #reserve: (bytes: number) => void
   /** The first state that is not kept elsewhere, and how to ask for those before. */
   #first = 0
   #elsewhere: (state: number) => number = () => 0
-
-  constructor(reserve: (bytes: number) => void) {
-    this.#reserve = reserve
-  }
 
   get bytes(): number {
     return this.#pieces.reduce((sum, { byteLength }) => sum + byteLength, 0)
@@ -161,7 +156,6 @@ export class PerState {
     const number = state >>> pieceBits
     while (number >= this.#pieces.length) {
       if (this.#pieces.length * pieceLength > this.#first) this.#extend(this.#pieces.length - 1, pieceLength)
-      this.#reserve(4 * pieceLength)
       this.#pieces.push(new Int32Array(pieceLength))
     }
     // Small searches have a small first piece.

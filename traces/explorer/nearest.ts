@@ -30,7 +30,7 @@ const batch = 64
 export function* nearest(program: Program, { from, accepts, limits }: NearestOptions): Generator<void, Nearest, void> {
   const machine = new Machine({ ...program, properties: new Map(), done: null }, { checkPurity: false, memoize: true })
   const space = new Space(machine, limits.reserve)
-  const parents = new PerState(limits.reserve)
+  const parents = new PerState()
   const pacer = new ProgressTimer()
   const { table } = space
   let judged = 0

@@ -58,12 +58,12 @@ export class ExplanationSearch {
   readonly #machine: Machine
   readonly #options: ExplanationOptions
   readonly #known: PairMap = new PairMap()
-  readonly #state: PerState
-  readonly #event: PerState
-  readonly #parent: PerState
-  readonly #instance: PerState
+  readonly #state: PerState = new PerState()
+  readonly #event: PerState = new PerState()
+  readonly #parent: PerState = new PerState()
+  readonly #instance: PerState = new PerState()
   /** Hidden steps since the last event. */
-  readonly #run: PerState
+  readonly #run: PerState = new PerState()
   #count = 0
   /** Nodes to visit, per number of explained events; in the order of finding. */
   readonly #pending: { readonly nodes: number[]; next: number }[] = []
@@ -81,12 +81,6 @@ export class ExplanationSearch {
     this.#options = options
     const actions = this.#machine.program.actions.map((_, action) => new Set([...options.hidden, action]))
     this.#actionsOf = options.constraints.map(({ action }) => actions[action] ?? options.hidden)
-    const { reserve } = options.limits
-    this.#state = new PerState(reserve)
-    this.#event = new PerState(reserve)
-    this.#parent = new PerState(reserve)
-    this.#instance = new PerState(reserve)
-    this.#run = new PerState(reserve)
   }
 
   /** Pairs found so far. */
