@@ -239,7 +239,9 @@ async function runCheck(request: CheckRequest, { json = false, html, disk, resum
   // Before the search, as whoever installs the package anew in the meantime must not lose the result.
   const saving = request.out === undefined ? null : await import('./trace-file.ts')
   const pages = html === undefined ? null : await import('../traces/html/index.ts')
-  const { strategy = 'bfs', workers = strategy === 'bfs' && kept === undefined ? freeCores() : 1 } = request
+  const { strategy = 'bfs', workers: asked = strategy === 'bfs' && kept === undefined ? freeCores() : 1 } = request
+  // The checker knows the cores of the machine, but not the limit of a container.
+  const workers = strategy === 'bfs' ? Math.min(asked, usableCores()) : asked
   const { result, minimal } = await search(loaded.model, { ...request, workers, ...(kept && { journal: kept.journal }) }, json, io)
   const { written, failure }: Saved = saving?.saveTraces(result, request.out, io, loaded) ?? { written: [] }
   if (json) io.stdout.write(`${JSON.stringify(result, null, 2)}\n`)
