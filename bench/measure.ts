@@ -8,8 +8,8 @@ import { program } from '../checker/language/program.ts'
 import type { Journal } from '../checker/search/journal.ts'
 import { referenceExplore } from '../checker/testing/reference.ts'
 import { keptSearch } from '../cli/kept-search.ts'
-import '../cli/less-inlining.ts'
 import { loadModel } from '../cli/load-model.ts'
+import { inlineLess } from '../core/inlining.ts'
 import { tlaWorkloads } from './tla.ts'
 import { type Workload, watchedWorkloads, workloads } from './workloads.ts'
 
@@ -26,6 +26,8 @@ export interface Measurement {
   readonly modelRuns: number | null
   readonly peakBytes: number
 }
+
+inlineLess()
 
 const [name = '', what = 'engine', smoke = 'false', workers = '1'] = process.argv.slice(2)
 const isSmoke = smoke === 'true'

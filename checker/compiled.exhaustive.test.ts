@@ -224,7 +224,7 @@ it('gives states their parents where threads need not ask the model', () => {
 })
 
 it('finds all states again in an index that threads have made in several batches', () => {
-  Object.assign(tuning, together, { pilesEach: 1 })
+  Object.assign(tuning, together, { partitionsEach: 1 })
   const made = vi.spyOn(CompiledStates, 'of')
   expect(check(sliders, { workers: 2 })).toMatchObject({ distinct: 4 ** 9, workers: 2 })
   const states = made.mock.results.at(-1)?.value as CompiledStates

@@ -1,7 +1,5 @@
 #!/usr/bin/env node
 /** The `counterpoint` binary. An installation that cannot be loaded must not end with 1, which means violated. */
-import './less-inlining.ts'
-
 try {
   await import('./start.ts')
 } catch (error) {

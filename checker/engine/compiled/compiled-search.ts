@@ -12,7 +12,7 @@ import { StateLayout } from '../layout.ts'
 import { outside, type Space } from '../space.ts'
 import type { States } from '../state-table.ts'
 import { CompiledStates, LoopStates } from './compiled-states.ts'
-import { Helpers, placesEach, type Rounds } from './helpers.ts'
+import { Helpers, placesEach, type RoundsReport } from './helpers.ts'
 import { type KeptOptions, type KeptOrbits, KeptStates, type StateStore } from './kept-states.ts'
 import { Knowledge, type StateCheck } from './knowledge.ts'
 import { candidatesMax, roundBytes } from './memory.ts'
@@ -133,15 +133,15 @@ export class CompiledSearch {
     const { module, size } = states
     const expanded = module.expand(from, Math.min(states.reach(from, to), from + tuning.roundStates))
     const done = expanded === 0 ? null : module.settle(from, expanded, sizeMax)
-    if (done !== null) this.#accept(states, { expanded: done, first: size, parents: module.parents.value })
+    if (done !== null) this.#accept(states, { expanded: done, first: size, parentsAt: module.parents.value })
     states.checkSymmetry(from, done ?? 0)
     return done
   }
 
   /** Many rounds by all threads. */
   #together(helpers: Helpers, states: LoopStates, from: number, to: number, sizeMax: number): number {
-    const run = helpers.explore({ from, to, sizeMax, spare: candidatesMax }, (rounds) => {
-      this.#accept(states, rounds)
+    const run = helpers.explore({ from, to, sizeMax, spare: candidatesMax }, (report) => {
+      this.#accept(states, report)
       this.#sleep?.allow()
       return this.#knowledge?.isOutdated === false
     })
@@ -150,10 +150,10 @@ export class CompiledSearch {
   }
 
   /** Tells the engine of rounds that are done. */
-  #accept(states: LoopStates, { expanded, first, parents }: Rounds): void {
+  #accept(states: LoopStates, { expanded, first, parentsAt }: RoundsReport): void {
     const { memory, size } = states
     this.#count(states)
-    const at = parents >>> 2
+    const at = parentsAt >>> 2
     if (size > first) this.#check.discovered(first, memory.words.subarray(at, at + size - first))
     this.#check.judge.countMemoized(size - first)
     this.#check.space.machine.successors.expansions += expanded

@@ -93,7 +93,7 @@ export class CompiledStates extends LoopStates<IndexedPlaces> {
   /** For how many states there is room until the index has to grow. */
   room = 0
   #entries = 0
-  /** Where the states begin: after the largest index that the memory had room for at first, since what nobody has touched costs nothing. */
+  /** The address of state 0. It leaves room for the largest index of the first memory, since what nobody has touched costs nothing. */
   #first: number
 
   private constructor(layout: StateLayout, memory: CompiledMemory<IndexedPlaces>, module: Exports, options: CompiledOptions) {

@@ -4,6 +4,7 @@
 import { availableParallelism } from 'node:os'
 import { Worker } from 'node:worker_threads'
 import { clamp } from '../../../core/collections.ts'
+import { inlineAsUsual } from '../../../core/inlining.ts'
 import { invariant } from '../../../core/invariant.ts'
 import type { CompiledStates } from './compiled-states.ts'
 import { candidatesMax, placeBytes } from './memory.ts'
@@ -49,7 +50,8 @@ const questions: EngineQuestions = {
 
 /** Plain text, so that it runs wherever the package was bundled into. */
 const script = `
-const { module, memory, names, variables, awake } = require('node:worker_threads').workerData
+const { module, memory, names, variables, awake, flags } = require('node:worker_threads').workerData
+if (flags !== null) require('node:v8').setFlagsFromString(flags)
 const questions = Object.fromEntries(names.map((name) => [name, () => 0]))
 const { exports } = new WebAssembly.Instance(module, { env: { memory }, questions })
 for (const [name, value] of Object.entries(variables)) exports[name].value = value
@@ -81,12 +83,12 @@ export interface SharedStretch {
 }
 
 /** What some rounds have done. */
-export interface Rounds {
+export interface RoundsReport {
   /** How many states they have expanded. */
   readonly expanded: number
   /** The first of the states that they have found, and the address of the parents of these. */
   readonly first: number
-  readonly parents: number
+  readonly parentsAt: number
 }
 
 let teams = 0
@@ -111,6 +113,7 @@ export class Helpers implements IndexWork {
     const module = moduleFor(states.layout.words, 'shared') as object
     const common = { rounds: places.rounds, placesEach: placesEach(workers), team: ++teams }
     this.#states = states
+    // Tests have more threads than cores.
     this.#awake = workers <= availableParallelism() ? awakeMs : 0
     this.#places = places
     this.#module = states.module as SharedExports
@@ -122,7 +125,8 @@ export class Helpers implements IndexWork {
     const { PLACE, CANDIDATES } = this.#module
     invariant(PLACE.value === placeBytes && CANDIDATES.value === candidatesMax, 'the memory has places of the right size')
     this.#start = (thread) => {
-      const workerData = { module, memory, names: Object.keys(questions), variables: { ...common, thread }, awake: this.#awake }
+      const names = Object.keys(questions)
+      const workerData = { module, memory, names, variables: { ...common, thread }, awake: this.#awake, flags: inlineAsUsual() }
       return new Worker(script, { eval: true, execArgv: [], workerData })
     }
   }
@@ -155,7 +159,7 @@ export class Helpers implements IndexWork {
    * Expands and stores states, as rounds of `expand` and `settle` would.
    * @param accept is told of some rounds at a time; tells whether to go on
    */
-  explore({ from, to, sizeMax, spare }: SharedStretch, accept: (rounds: Rounds) => boolean): SharedRun {
+  explore({ from, to, sizeMax, spare }: SharedStretch, accept: (report: RoundsReport) => boolean): SharedRun {
     const module = this.#module
     const states = this.#states
     let reached = from
@@ -168,7 +172,7 @@ export class Helpers implements IndexWork {
       const [first, before] = [unreported, reached]
       unreported = states.size
       reached = module.reached.value >>> 0
-      if (!accept({ expanded: reached - before, first, parents: module.newParents.value })) module.shut()
+      if (!accept({ expanded: reached - before, first, parentsAt: module.newParents.value })) module.shut()
     }
     const step = (): boolean => {
       if (module.numberNext() !== 0) return true
@@ -207,15 +211,15 @@ export class Helpers implements IndexWork {
   indexStates(): void {
     const module = this.#module
     const { size } = this.#states
-    const batch = (this.#threads.length + 1) * Math.min(tuning.pilesEach, module.placesEach.value) * module.PILE_STATES.value
+    const batch = (this.#threads.length + 1) * Math.min(tuning.partitionsEach, module.placesEach.value) * module.PARTITION_STATES.value
     for (let from = 0; from < size; from += batch) {
       const to = Math.min(from + batch, size)
       module.openSorting(from, to)
       this.#finish()
       module.openEntering(from, to)
       this.#finish()
+      module.closeBatch()
     }
-    module.closeIndexing()
   }
 
   end(): void {

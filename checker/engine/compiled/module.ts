@@ -133,7 +133,7 @@ export interface SharedExports extends Exports {
   open(from: number, to: number, each: number, sizeMax: number, room: number, roomMax: number): void
   openSorting(from: number, to: number): void
   openEntering(from: number, to: number): void
-  closeIndexing(): void
+  closeBatch(): void
   openMoving(to: Address, from: Address, bytes: number): void
   numberNext(): number
   acceptNext(unreported: number): number
@@ -147,7 +147,7 @@ export interface SharedExports extends Exports {
 
   readonly PLACE: Variable
   readonly CANDIDATES: Variable
-  readonly PILE_STATES: Variable
+  readonly PARTITION_STATES: Variable
   readonly FIRST_BELL: Variable
   readonly rounds: Variable
   readonly thread: Variable

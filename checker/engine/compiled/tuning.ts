@@ -14,7 +14,7 @@ export const tuning: {
   sleepBytesMin: number
   isPaced: boolean
   isFirstAtWork: boolean
-  pilesEach: number
+  partitionsEach: number
   memory: readonly number[]
   windowStates: number
   partBuckets: number
@@ -40,8 +40,8 @@ export const tuning: {
   isPaced: true,
   /** Whether the first thread takes rounds, too. Without it, the others take part however soon a search is over. */
   isFirstAtWork: true,
-  /** How many piles each thread adds to a batch of states that are indexed anew, see `assembly/indexing.ts`: 4 MB of them. */
-  pilesEach: 16,
+  /** How many partitions each thread adds to a batch of states that are indexed anew, see `assembly/indexing.ts`: 4.5 MB of them. */
+  partitionsEach: 16,
   /** Bytes of memory, step by step. The last is all that WebAssembly can address; what nobody has touched costs nothing. */
   memory: [2 ** 29, 2 ** 32 - 2 ** 16],
   /** Where states are kept elsewhere, so many of those that are expanded next are at hand, and as many new ones may wait to be written. */

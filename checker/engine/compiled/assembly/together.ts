@@ -5,9 +5,9 @@
  * index together.
  */
 
-import { addCounts } from './counts'
-import { emptyRange, enterPile, indexPushed, PILE_STATES, RANGES, sortStates } from './indexing'
-import { CANDIDATES, candidates, heads, PLACE, parents, rounds, scratch, workIn } from './places'
+import { addCounts, generated } from './counts'
+import { emptyRange, enterPartition, indexOverflow, OVERFLOW, PARTITION, PARTITION_STATES, RANGES, sortStates } from './indexing'
+import { candidates, heads, PLACE, parents, rounds, scratch, workIn } from './places'
 import {
   abandon,
   expandRound,
@@ -28,7 +28,7 @@ import { appendSleep, asleep, learnCommuting, passSleep, sleepAt } from './sleep
 import { move, resize, size } from './states'
 import { learn, tell } from './told'
 
-export { PILE_STATES } from './indexing'
+export { PARTITION_STATES } from './indexing'
 export * from './search'
 
 /** The number of this thread and of its team, and how many places each thread has. */
@@ -63,10 +63,14 @@ class Stretch {
   from: u32 = 0
   to: u32 = 0
   each: u32 = 0
-  /** Where its sleep sets begin, the first state of its batch, or how far its bytes move. */
-  offset: usize = 0
-  /** With more states than these, no round is begun; or the first state after its batch. */
+  /** Of expanding: where its sleep sets begin. With more states than `room`, no round is begun. */
+  sleep: usize = 0
   room: u32 = 0
+  /** Of entering: the states of the batch. */
+  batchFrom: u32 = 0
+  batchTo: u32 = 0
+  /** Of moving. */
+  distance: usize = 0
 }
 
 const EXPANDING: u32 = 0
@@ -83,6 +87,10 @@ const NUMBERED: u32 = 3
 const STORED: u32 = 4
 const STAGES: u32 = 8
 
+/** Rounds are reported once they have found so many states, and before the count of their successors can overflow. */
+const REPORT_STATES: u32 = 2 ** 12
+const REPORT_SUCCESSORS: u32 = 2 ** 30
+
 // Of the first thread: the next round to number and to accept, and the first that was not begun, once that is certain.
 let numbered: u32 = 0
 let accepted: u32 = 0
@@ -98,7 +106,7 @@ let own: usize = 0
 let ownSleep: usize = 0
 /** The round after which the stretch has ended early, if it has. */
 let broken: usize = 0
-/** The parents that the host has yet to hear of. They stand where its own candidates would, of which it has none in a stretch. */
+/** The address of the parents that are not reported yet. It is that of the first thread's own candidates, of which it has none in a stretch. */
 export let newParents: usize = 0
 let isDue = false
 /** The first state that is not accepted yet. */
@@ -128,35 +136,45 @@ export function open(from: u32, to: u32, each: u32, states: u32, room: u32, room
   stretch().room = room
   store<u32>(RESERVED, size)
   store<u32>(RESERVED_MAX, roomMax)
-  begin(EXPANDING, from, to, each, asleep)
+  stretch().sleep = asleep
+  begin(EXPANDING, from, to, each)
 }
 
-/** For a batch of states, see `indexing.ts`. Each pile takes a place, since there are no rounds while the index is made. */
+/** For a batch of states, see `indexing.ts`. */
 export function openSorting(from: u32, to: u32): void {
-  if (from === 0) store<u32>(pushed(), 0)
-  begin(SORTING, from, to, PILE_STATES, 0)
+  store<u32>(overflow(), 0)
+  begin(SORTING, from, to, PARTITION_STATES)
 }
 
 export function openEntering(from: u32, to: u32): void {
-  stretch().room = to
-  begin(ENTERING, 0, RANGES, 1, from)
+  stretch().batchFrom = from
+  stretch().batchTo = to
+  begin(ENTERING, 0, RANGES, 1)
 }
 
-export function closeIndexing(): void {
-  indexPushed(pushed())
+export function closeBatch(): void {
+  indexOverflow(overflow())
 }
 
-/** In the first place, after the hashes of a pile. */
-function pushed(): usize {
-  return rounds + SLEEP + 4 * PILE_STATES
+/** There are no rounds while the index is made, so each partition takes the first half of a place. */
+function partitionAt(number: u32): usize {
+  if (PARTITION > PLACE / 2) ERROR('a partition would overwrite the stage of its place')
+  return rounds + <usize>number * PLACE
+}
+
+/** Where the first place would have its sleep sets. */
+function overflow(): usize {
+  if (SLEEP + OVERFLOW > PLACE) ERROR('the overflow does not fit into a place')
+  return rounds + SLEEP
 }
 
 /** For bytes that move to where none of them is. */
 export function openMoving(to: usize, from: usize, bytes: u32): void {
-  begin(MOVING, <u32>from, <u32>from + bytes, 2 ** 17, to - from)
+  stretch().distance = to - from
+  begin(MOVING, <u32>from, <u32>from + bytes, 2 ** 17)
 }
 
-function begin(task: u32, from: u32, to: u32, each: u32, offset: usize): void {
+function begin(task: u32, from: u32, to: u32, each: u32): void {
   const next = stretch()
   tell(TOLD)
   seized = numbered = accepted = atomic.load<u32>(BEGUN)
@@ -166,7 +184,6 @@ function begin(task: u32, from: u32, to: u32, each: u32, offset: usize): void {
   next.from = from
   next.to = to
   next.each = each
-  next.offset = offset
   atomic.store<u32>(TEAM, team)
   atomic.store<u32>(LIMIT, numbered + (to - from + each - 1) / each)
   ring(OTHERS_BELL)
@@ -198,8 +215,8 @@ export function acceptNext(unreported: u32): bool {
   const place = placeOf(round)
   memory.copy(newParents + 4 * <usize>(round.first - unreported), place + (parents - scratch), 4 * <usize>round.found)
   resize(round.first + round.found)
-  isDue = !round.isPlain || size - unreported >= CANDIDATES / 2
   addCounts(round.generated, round.terminal, round.cut, round.edge)
+  isDue = !round.isPlain || size - unreported >= REPORT_STATES || generated >= REPORT_SUCCESSORS
   appendSleep(place + SLEEP, round.asleepEnd)
   for (let pair = place + WANTED; pair < round.wantedEnd; pair += 8) learnCommuting(load<u32>(pair), load<u32>(pair, 4))
   ownSleep = sleepAfterRound(round, heads - scratch)
@@ -210,8 +227,8 @@ export function acceptNext(unreported: u32): bool {
 }
 
 /**
- * Whether to tell the host of the rounds that were accepted. No other thread can, so many are told at once; but not while the model is being asked,
- * since the machine decides by up-to-date counts whether remembering pays.
+ * Whether to report the accepted rounds to the host. Only the first thread can, so it reports many at once. A round that needed the model is reported
+ * at once, since the engine decides by these counts whether remembering pays.
  */
 export function isReportDue(): bool {
   return isDue
@@ -307,14 +324,14 @@ function perform(number: u32, place: usize): void {
   const now = stretch()
   const from = now.from + (number - now.first) * now.each
   const to = from + min(now.to - from, now.each)
-  if (now.task === SORTING) sortStates(from, to, rounds + <usize>(number - now.first) * PLACE, place + SLEEP)
-  else if (now.task === ENTERING) enterBatch(from, <u32>now.offset, now.room)
-  else if (now.task === MOVING) move(<usize>from + now.offset, from, to - from)
+  if (now.task === SORTING) sortStates(from, to, partitionAt(number - now.first), overflow())
+  else if (now.task === ENTERING) enterBatch(from, now.batchFrom, now.batchTo)
+  else if (now.task === MOVING) move(<usize>from + now.distance, from, to - from)
   else {
     if (now.first !== lastStretch) {
       lastStretch = now.first
       passed = now.from
-      sleepAt(now.offset)
+      sleepAt(now.sleep)
     }
     passSleep(passed, from)
     passed = to
@@ -327,7 +344,7 @@ function perform(number: u32, place: usize): void {
 
 function enterBatch(range: u32, from: u32, to: u32): void {
   if (from === 0) emptyRange(range)
-  for (let pile = rounds, id = from; id < to; id += PILE_STATES, pile += PLACE) enterPile(pile, range, pushed())
+  for (let number: u32 = 0; number * PARTITION_STATES < to - from; number++) enterPartition(partitionAt(number), range, overflow())
 }
 
 function ownPlace(number: u32): usize {
