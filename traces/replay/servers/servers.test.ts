@@ -49,9 +49,16 @@ describe('a workplace', () => {
     expect([isAlive(server.pid), existsSync(place.folder)]).toEqual([false, false])
   })
 
-  it('says what a server said that ends instead', async () => {
+  it('hands out no port that another one has handed out, though nobody listens on it yet', async () => {
+    const ports = new Set<number>()
+    for (const place of [workplace(), workplace()]) for (let i = 0; i < 300; i++) ports.add(await place.freePort())
+    expect(ports.size).toBe(600)
+  })
+
+  it('says what a server said that ends instead, without the stack of its error', async () => {
     const place = workplace()
-    const options = { name: 'broken', command: process.execPath, args: ['-e', 'console.log("no such database"); process.exit(1)'] }
+    const script = 'console.log("no such database" + "\\n\\tat Main.run(Main.java:1)".repeat(9)); process.exit(1)'
+    const options = { name: 'broken', command: process.execPath, args: ['-e', script] }
     const start = place.start({ ...options, isReady: () => Promise.resolve(false) })
     await expect(start).rejects.toThrow(new ServerError('broken exited during startup: no such database'))
   })

@@ -1,12 +1,11 @@
 /** Where private servers live: a temporary folder, the processes in it, and the promise that nothing of either is left behind. */
 import { type ChildProcess, spawn } from 'node:child_process'
-import { randomInt } from 'node:crypto'
 import { chmodSync, chownSync, closeSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
-import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Guard } from './guard.ts'
+import { type ReservedPort, reservePort } from './ports.ts'
 
 /** Who runs a server that refuses to be run by root. */
 export interface Owner {
@@ -46,7 +45,7 @@ export class ServerSandbox {
   readonly folder: string
   readonly #guard = new Guard()
   readonly #servers = new Set<PrivateServer>()
-  readonly #ports = new Set<number>()
+  readonly #ports = new Set<ReservedPort>()
 
   constructor(name: string) {
     this.folder = mkdtempSync(join(tmpdir(), `counterpoint-${name}-`))
@@ -62,14 +61,11 @@ export class ServerSandbox {
     return folder
   }
 
-  /** A port of the loopback interface that nobody listens on, and that this workplace has not handed out before. */
+  /** A port of the loopback interface that nobody listens on, and that no workplace hands out again until this one is closed. */
   async freePort(): Promise<number> {
-    for (;;) {
-      const port = await unusedPort()
-      if (this.#ports.has(port)) continue
-      this.#ports.add(port)
-      return port
-    }
+    const reserved = await reservePort()
+    this.#ports.add(reserved)
+    return reserved.port
   }
 
   /** @throws ServerError if it ends, or is not ready in time */
@@ -92,6 +88,8 @@ export class ServerSandbox {
   /** Stops what runs and removes everything, unless the folder is to be kept. */
   async close({ keep = false }: { readonly keep?: boolean } = {}): Promise<void> {
     await Promise.all([...this.#servers].map((server) => server.kill()))
+    for (const reserved of this.#ports) reserved.release()
+    this.#ports.clear()
     if (keep) this.#guard.release('folder', this.folder)
     await this.#guard.end()
     // Whatever the guard could not do is an error here.
@@ -139,9 +137,13 @@ export class PrivateServer {
     this.#child.stdin?.end('\n')
   }
 
-  /** The last lines that it has printed. */
+  /** The last lines that it has printed, without the stack of an error, which would crowd out its message. */
   get said(): string {
-    return readFileSync(this.#log, 'utf8').trimEnd().split('\n').slice(-5).join('\n')
+    const lines = readFileSync(this.#log, 'utf8').trimEnd().split('\n')
+    return lines
+      .filter((line) => !/^\s+at /.test(line))
+      .slice(-5)
+      .join('\n')
   }
 
   async ready(): Promise<void> {
@@ -182,25 +184,3 @@ export class PrivateServer {
 
 /** Becomes the program once it is told to; where nobody is left to tell it, it ends. */
 const held = 'read -r _ && exec "$@" < /dev/null'
-
-/**
- * Below the ports that systems give to outgoing connections and to whoever asks for any: between the choice and the start of a server, one of
- * those could take it.
- */
-const [portsFrom, portsTo] = [20_000, 32_000] as const
-
-/** A port that nobody listens on. */
-async function unusedPort(): Promise<number> {
-  for (;;) {
-    const port = randomInt(portsFrom, portsTo)
-    if (await canListen(port)) return port
-  }
-}
-
-function canListen(port: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const server = createServer()
-    server.once('error', () => resolve(false))
-    server.listen(port, '127.0.0.1', () => server.close(() => resolve(true)))
-  })
-}
