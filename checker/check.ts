@@ -174,25 +174,27 @@ function runWalks(search: Search, options: CheckOptions, first = 0): Generator<P
   const walks = wholeOption('walks', options.walks ?? 10_000, 1)
   const maxDepth = wholeOption('maxDepth', options.maxDepth ?? 100, 1)
   const bugDepth = wholeOption('bugDepth', options.bugDepth ?? 3, 1)
+  const workers = walked.threads.filter((shares) => shares.length > 0).length || 1
   return walk(
     search,
-    { seed: options.seed ?? 1, first, walks, maxDepth, strategy, shares: takeShares(search, walked), workers: walked.threads.length || 1 },
+    { seed: options.seed ?? 1, first, walks, maxDepth, strategy, shares: takeShares(search, walked), workers },
     strategy === 'pct' ? (random, reached) => pct({ bugDepth, maxDepth }, random, reached) : uniform,
   )
 }
 
 /**
- * Takes some of the walks of a check, block by block, for another thread that has the others and puts them together (`walked`).
+ * Takes some of the walks of a check, block by block, to be put together with those of other threads (`walked`).
  * @throws UserError where the model or the options are wrong
  */
-export function walkShares(model: Model, options: CheckOptions, turns: WalkTurns): readonly WalkShare[] {
+export function* walkShares(model: Model, options: CheckOptions, turns: WalkTurns): Generator<Progress, readonly WalkShare[], void> {
   const instance = checkedProgram(model, options)
   const search = searchOf(instance, options)
   const { initial, limits } = search
   const { strategy = 'random', seed = 1, walks = 10_000 } = options
-  if (finish(findInitial(instance, initial, limits, () => null)) !== null) return []
+  const progress = (): Progress => progressOf(search, { generated: 0, frontier: initial.length, depth: 0 })
+  if ((yield* findInitial(instance, initial, limits, progress)) !== null) return []
   const inBlock = (own: Search, first: number) => runWalks(own, { ...options, walks: Math.min(walks, first + blocks.walks) }, first)
-  return finish(shareWalks(search, turns, { strategy, seed }, inBlock))
+  return yield* shareWalks(search, turns, { strategy, seed }, inBlock)
 }
 
 function report(

@@ -98,19 +98,12 @@ export function judgeTable(model: Model, name: string, options: TableOptions = {
 export function* judgingTable(model: Model, name: string, options: TableOptions = {}): Generator<TableProgress, TableResult, void> {
   requireOptions('table', options, tableOptionNames, badOption)
   const judging = new TableJudging(model, name)
-  const clock = stopwatch(options.timeMs)
-  for (let wanted = judging.take(); wanted !== null; wanted = judging.take()) {
-    const { row, column, search } = wanted
-    const between = (progress: Progress): TableProgress => ({
-      decided: judging.decided,
-      cells: judging.cells,
-      row,
-      column,
-      search: progress,
-    })
-    judging.answer(wanted, yield* searchFor(model, { ...options, ...search }, clock, between))
-  }
-  return judging.result(clock.seconds())
+  const started = clock.now()
+  const passed = (): number => clock.now() - started
+  const { timeMs = Number.POSITIVE_INFINITY } = options
+  for (let wanted = judging.take(); wanted !== null; wanted = judging.take())
+    yield* judging.search(wanted, { ...options, timeMs: timeMs - passed() })
+  return judging.result(passed() / 1000)
 }
 
 /** A search that a table needs, on behalf of this cell and maybe others. */
@@ -168,6 +161,17 @@ export class TableJudging {
     return null
   }
 
+  /** Answers a search by running it, unless no time is left. */
+  *search(wanted: TableSearch, options: TableOptions): Generator<TableProgress, void, void> {
+    const { row, column, search } = wanted
+    if (options.signal?.aborted) return this.answer(wanted, 'interrupted')
+    if (options.timeMs !== undefined && options.timeMs <= 0) return this.answer(wanted, 'time')
+    const run = explore(this.#model, { ...options, ...search })
+    let next = run.next()
+    for (; !next.done; next = run.next()) yield { decided: this.decided, cells: this.cells, row, column, search: next.value }
+    this.answer(wanted, next.value)
+  }
+
   /** @param result what the search has found, or the limit for which it did not begin */
   answer(wanted: TableSearch, result: CheckResult | Limit): void {
     if (typeof result !== 'string') this.#results.push(result)
@@ -202,37 +206,6 @@ export class TableJudging {
       distinct: this.#results.reduce((sum, { distinct }) => sum + distinct, 0),
       seconds,
     }
-  }
-}
-
-interface Stopwatch {
-  readonly seconds: () => number
-  /** Milliseconds that are left; `undefined` where there is no limit. */
-  readonly left: () => number | undefined
-}
-
-function stopwatch(timeMs: number | undefined): Stopwatch {
-  const started = clock.now()
-  const passed = (): number => clock.now() - started
-  return { seconds: () => passed() / 1000, left: () => (timeMs === undefined ? undefined : timeMs - passed()) }
-}
-
-/** A result, or the limit for which the search did not begin. */
-function* searchFor(
-  model: Model,
-  options: CheckOptions,
-  { left }: Stopwatch,
-  progress: (search: Progress) => TableProgress,
-): Generator<TableProgress, CheckResult | Limit, void> {
-  const { timeMs: _, ...others } = options
-  const timeMs = left()
-  if (options.signal?.aborted) return 'interrupted'
-  if (timeMs !== undefined && timeMs <= 0) return 'time'
-  const run = explore(model, { ...others, ...(timeMs !== undefined && { timeMs }) })
-  for (;;) {
-    const next = run.next()
-    if (next.done) return next.value
-    yield progress(next.value)
   }
 }
 

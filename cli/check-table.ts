@@ -6,11 +6,10 @@ import { UserError } from '../core/errors.ts'
 import { plural } from '../core/text/quantities.ts'
 import { requireWritableFolder } from './files.ts'
 import { exitStatus, type Io, printingTo } from './io.ts'
+import { judgeTables, type Spreading } from './judge-tables.ts'
 import { type LoadedModel, loadModel } from './load-model.ts'
 import { progressBeside } from './progress.ts'
 import { type CheckRequest, quoted, reproduceCommand } from './reproduce.ts'
-import { judgeTables } from './search.ts'
-import type { Runner } from './sweep/outcome.ts'
 import { tableMarkdown, tableText } from './table-text.ts'
 import { type Saved, saveTrace } from './trace-file.ts'
 
@@ -18,21 +17,17 @@ import { type Saved, saveTrace } from './trace-file.ts'
 export interface TableFormat {
   readonly json: boolean
   readonly markdown: boolean
-  /** Runs searches at the same time, where that was asked for. */
-  readonly runnerFor?: (loaded: LoadedModel) => Promise<Runner>
+  readonly spreadingFor: (loaded: LoadedModel) => Promise<Spreading | undefined>
 }
 
-export async function checkTables(request: CheckRequest, { json, markdown, runnerFor }: TableFormat, io: Io): Promise<number> {
+export async function checkTables(request: CheckRequest, { json, markdown, spreadingFor }: TableFormat, io: Io): Promise<number> {
   const loaded = await loadModel(request.model, io.cwd)
   const { model } = loaded
   const { out } = request
   const names = tablesOf(model, request.table)
   if (out !== undefined) requireWritableFolder(out, io.cwd)
   const progress = progressBeside(json, io)
-  const results =
-    runnerFor === undefined
-      ? await judgeTables(model, names, request, progress, io)
-      : await (await import('./sweep/tables.ts')).judgeTablesBy(await runnerFor(loaded), model, names, request, progress, io)
+  const results = await judgeTables(model, names, request, progress, io, await spreadingFor(loaded))
   const { written, failure } = out === undefined ? { written: [] } : saveTraces(results, out, io, loaded)
   if (json) io.stdout.write(`${JSON.stringify(document(model, results), null, 2)}\n`)
   else if (markdown) io.stdout.write(results.map(tableMarkdown).join('\n'))

@@ -9,9 +9,10 @@ import { UserError } from '../core/errors.ts'
 import { counted, plural } from '../core/text/quantities.ts'
 import { assigned, type Command, collect } from './command.ts'
 import { withConfiguration } from './configuration.ts'
-import { freeCores, usableCores } from './cores.ts'
+import { freeCores, spareThreads, usableCores } from './cores.ts'
 import { besideFiles, type OutputFile, requireOutputs, saveText } from './files.ts'
 import { exitStatus, type Io, printingTo } from './io.ts'
+import type { Spreading } from './judge-tables.ts'
 import { type LoadedModel, loadModel } from './load-model.ts'
 import { afterCheck } from './next-commands.ts'
 import { duration, size, whole } from './quantities.ts'
@@ -78,11 +79,7 @@ export const defineCheck: Command = (command, io, end) => {
     .option('--max-violations <n>', 'stop after this many different counterexamples (default: 1)', whole(1))
     .option('--symmetry', 'explore one state for all that are symmetric (default: where a TLA+ configuration has a SYMMETRY)')
     .option('--no-symmetry', 'explore all states')
-    .option(
-      '--workers <n>',
-      'threads of random walks (default: 1) or of a large breadth-first search (default: the free cores), or checks at a time (default: all cores)',
-      whole(1),
-    )
+    .option('--workers <n>', 'threads for a large search, walks, tables or sweeps (default: the free cores)', whole(1))
     .option('--no-purity-check', 'skip the purity check: run each model function once, not twice, on a new input')
     .option('--disk <folder>', 'keep a breadth-first search in this folder as it grows')
     .addOption(new Option('--resume <folder>', 'go on with the search that --disk has kept, after whatever ended it').conflicts('disk'))
@@ -116,8 +113,7 @@ export const defineCheck: Command = (command, io, end) => {
       refuseBeside('--table', command)
       if (json && markdown) throw new UserError('bad-option', '--json and --markdown cannot be combined; remove one of them')
       const { checkTables } = await import('./check-table.ts')
-      const isSpread = flags.workers !== undefined || flags.queue !== undefined
-      end(await checkTables(request, { json, markdown, ...(isSpread && { runnerFor: await runners(flags, io) }) }, io))
+      end(await checkTables(request, { json, markdown, spreadingFor: await spreading(request, flags, io) }, io))
     })
 }
 
@@ -200,10 +196,19 @@ async function runners({ queue, workers }: Flags, io: Io): Promise<(loaded: Load
     throw new UserError('bad-option', '--workers cannot be combined with --queue; give it to counterpoint worker')
   if (queue === undefined) {
     const { threads } = await import('./sweep/threads.ts')
-    return async () => threads(workers ?? usableCores())
+    return async ({ model }) => threads(workers ?? usableCores(), model, io)
   }
   const { queued } = await import('./sweep/queued-checks.ts')
   return (loaded) => queued(loaded, queue, io)
+}
+
+/** Where the searches of tables run. By default, small tables are done before threads are started. */
+async function spreading(request: CheckRequest, flags: Flags, io: Io): Promise<(loaded: LoadedModel) => Promise<Spreading | undefined>> {
+  const isAsked = flags.workers !== undefined || flags.queue !== undefined
+  const workers = isAsked ? flags.workers : spareThreads(request.memoryBytes)
+  if (workers === 1 && flags.queue === undefined) return async () => undefined
+  const runnerFor = await runners({ ...flags, ...(workers !== undefined && { workers }) }, io)
+  return async (loaded) => ({ runner: await runnerFor(loaded), afterMs: isAsked ? 0 : 2000 })
 }
 
 function requestOf(model: string, flags: Flags): CheckRequest {
@@ -239,9 +244,7 @@ async function runCheck(request: CheckRequest, { json = false, html, disk, resum
   // Before the search, as whoever installs the package anew in the meantime must not lose the result.
   const saving = request.out === undefined ? null : await import('./trace-file.ts')
   const pages = html === undefined ? null : await import('../traces/html/index.ts')
-  const { strategy = 'bfs', workers: asked = strategy === 'bfs' && kept === undefined ? freeCores() : 1 } = request
-  // The checker knows the cores of the machine, but not the limit of a container.
-  const workers = strategy === 'bfs' ? Math.min(asked, usableCores()) : asked
+  const workers = workersFor(request, kept !== undefined)
   const { result, minimal } = await search(loaded.model, { ...request, workers, ...(kept && { journal: kept.journal }) }, json, io)
   const { written, failure }: Saved = saving?.saveTraces(result, request.out, io, loaded) ?? { written: [] }
   if (json) io.stdout.write(`${JSON.stringify(result, null, 2)}\n`)
@@ -258,6 +261,12 @@ async function runCheck(request: CheckRequest, { json = false, html, disk, resum
   // A full disk must not cost the result of a long search.
   if (failure !== undefined) throw failure
   return result.limit === 'interrupted' ? exitStatus.interrupted : exitStatus[result.verdict]
+}
+
+function workersFor({ strategy = 'bfs', workers, memoryBytes }: CheckRequest, isOnDisk: boolean): number {
+  if (strategy !== 'bfs') return workers ?? spareThreads(memoryBytes)
+  // The checker knows the cores of the machine, but not the limit of a container.
+  return Math.min(workers ?? (isOnDisk ? 1 : freeCores()), usableCores())
 }
 
 function strategyText({ strategy = 'bfs', seed = 1, walks = 10_000, maxDepth = 100, bugDepth = 3 }: CheckRequest): string {

@@ -1,6 +1,8 @@
 /** How many threads can run at once. */
 import { readFileSync } from 'node:fs'
 import { availableParallelism, loadavg } from 'node:os'
+import { memoryLimit } from '../checker/search/limits.ts'
+import { clamp } from '../core/collections.ts'
 
 /**
  * In a container with a limit on processor time, Node 20 counts all cores of the host.
@@ -22,4 +24,9 @@ export function usableCores(groups = '/sys/fs/cgroup'): number {
 /** A core that is busy is no help. */
 export function freeCores(): number {
   return Math.min(usableCores(), Math.max(1, Math.round(availableParallelism() - (loadavg()[0] as number))))
+}
+
+/** How many threads to use by default where each loads the model and has states of its own. A limit on memory was meant for one. */
+export function spareThreads(memoryBytes: number | undefined): number {
+  return memoryBytes === undefined ? clamp(Math.floor(memoryLimit({}) / 2 ** 29), 1, freeCores()) : 1
 }

@@ -22,12 +22,12 @@ import {
   writeHistory,
 } from '../traces/index.ts'
 import { besideFiles, type OutputFile, requireOutputs, saveText } from './files.ts'
+import { interruptible } from './interrupt.ts'
 import { exitStatus, type Io, type Printing } from './io.ts'
 import { looksLikeFile } from './load-model.ts'
 import { afterReplay } from './next-commands.ts'
 import { silentProgress } from './progress.ts'
 import { type CommandOption, commandText, quoted } from './reproduce.ts'
-import { interruptible } from './search.ts'
 import { targetOf } from './target-of.ts'
 import { type OpenedTrace, saveTrace } from './trace-file.ts'
 

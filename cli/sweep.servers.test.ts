@@ -2,10 +2,28 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { describe, expect, it } from 'vitest'
+import { afterAll, describe, expect, it } from 'vitest'
 import type { CheckResult } from '../checker/index.ts'
 import { start } from './testing/process.ts'
 import { tableModel } from './testing/user-model.ts'
+
+const folder = mkdtempSync(join(tmpdir(), 'counterpoint-sweep-'))
+afterAll(() => rmSync(folder, { recursive: true }))
+
+/** Writes the model with tables, after some statements and with something before the one of an action. */
+function modelFile(name: string, first = '', inAction = ''): string {
+  const imports = "import { existsSync, writeFileSync } from 'node:fs'\nimport { isMainThread } from 'node:worker_threads'"
+  writeFileSync(join(folder, name), `${imports}\n${first}\n${tableModel.replace('s.seen[i] = s.counter', `${inAction}\n$&`)}`)
+  return `./${name}`
+}
+
+/** What does not depend on speed and threads. */
+async function found(...argv: string[]) {
+  const { status, stdout, stderr } = await start(['check', ...argv, '--json'], folder)
+  const varying = ['workers', 'seconds', 'statesPerSecond', 'bytesPerState', 'stateBytes', 'memoBytes', 'modelRuns']
+  const document = JSON.parse(stdout, (key, value) => (varying.includes(key) ? undefined : value))
+  return { result: { status, document }, workers: (JSON.parse(stdout) as CheckResult).workers, stderr }
+}
 
 describe('check --sweep', () => {
   it('judges each instance, tells the worst first, and draws the smallest counterexample', async () => {
@@ -34,28 +52,45 @@ describe('check --strategy random --workers', () => {
     ['where all holds', ['two-phase-commit', '--strategy', 'random', '--walks', '25000', '--max-depth', '5']],
     ['where there is a counterexample', ['raft', '--bug', 'vote-without-log-check', '--strategy', 'pct', '--walks', '30000']],
   ])('finds what one thread finds, %s', async (_, argv) => {
-    const run = async (...more: string[]) => {
-      const { status, stdout } = await start(['check', ...argv, '--json', ...more], tmpdir())
-      const { workers, seconds, statesPerSecond, bytesPerState, stateBytes, memoBytes, modelRuns, ...found } = JSON.parse(
-        stdout,
-      ) as CheckResult
-      return { workers, found: { status, ...found } }
-    }
-    const [alone, together] = [await run(), await run('--workers', '2')]
-    expect([alone.workers, together.workers]).toEqual([1, 2])
-    expect(together.found).toEqual(alone.found)
+    const alone = await found(...argv, '--workers', '1')
+    expect((await found(...argv, '--workers', '2')).result).toEqual(alone.result)
+    expect((await found(...argv)).result).toEqual(alone.result)
+  })
+
+  it('says how many threads have walked', async () => {
+    // The first thread cannot take all walks before the second has begun.
+    const waiting = modelFile('waiting.ts', '', "if (isMainThread) while (!existsSync('begun')) {} else writeFileSync('begun', '')")
+    const argv = [waiting, '--strategy', 'random', '--walks', '25000']
+    const [together, alone] = [await found(...argv, '--workers', '2'), await found(...argv, '--workers', '1')]
+    expect([together.workers, alone.workers]).toEqual([2, 1])
+    expect(together.result).toEqual(alone.result)
   })
 })
 
 describe('check --table --workers', () => {
   it('finds in every cell what one search after the other finds', async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'counterpoint-sweep-'))
-    writeFileSync(join(folder, 'table.ts'), tableModel)
-    const run = async (...more: string[]) => {
-      const { status, stdout } = await start(['check', './table.ts', '--table', '--json', ...more], folder)
-      return { status, document: stdout.replace(/"seconds": .*/g, '') }
-    }
-    expect(await run('--workers', '2')).toEqual(await run())
-    rmSync(folder, { recursive: true })
+    const file = modelFile('table.ts')
+    expect(await found(file, '--table', '--workers', '2')).toEqual(await found(file, '--table', '--workers', '1'))
+  })
+
+  it('ends where the model throws in a cell', async () => {
+    const file = modelFile('throwing.ts', '', "if (c.lock === 'none') throw new Error('no lock')")
+    const { status, stderr } = await start(['check', file, '--table', '--workers', '2'], folder)
+    expect(status).toBe(2)
+    expect(stderr).toMatch(/^error: row ".*", column ".*": .*no lock/)
+  })
+})
+
+describe('a model that cannot be loaded twice', () => {
+  it.each([
+    ['walks', ['--strategy', 'random', '--walks', '25000']],
+    ['tables', ['--table']],
+    ['sweeps', ['--sweep', 'rounds=1..3']],
+  ])('is checked by one thread, which says so: %s', async (_, argv) => {
+    const once = modelFile('once.ts', "if (!isMainThread) throw new Error('only once')")
+    const { result, workers = 1, stderr } = await found(once, ...argv, '--workers', '2')
+    expect(stderr).toMatch(/^going on with one thread, as another one failed: \.\/once\.ts:3:\d+: .*only once\n$/)
+    expect(workers).toBe(1)
+    expect(result).toEqual((await found(modelFile('twice.ts'), ...argv, '--workers', '1')).result)
   })
 })

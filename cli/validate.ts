@@ -8,12 +8,12 @@ import { validating } from '../traces/validation/validate.ts'
 import { assigned, type Command, collect } from './command.ts'
 import { withConfiguration } from './configuration.ts'
 import { besideFiles, fileNamedIn, type OutputFile, readText, requireOutputs } from './files.ts'
+import { inSlices, interruptible } from './interrupt.ts'
 import { exitStatus, type Io, printingTo } from './io.ts'
 import { type LoadedModel, loadModel, looksLikeFile } from './load-model.ts'
 import { progressBeside } from './progress.ts'
 import { duration, elapsed, size, whole } from './quantities.ts'
 import { quoted } from './reproduce.ts'
-import { inSlices, interruptible } from './search.ts'
 import { saveTrace } from './trace-file.ts'
 
 interface Flags {

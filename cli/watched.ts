@@ -1,7 +1,8 @@
 /** Runs something that takes long, with its progress on standard error, and ends it in order on Ctrl-C. */
+
+import { interruptible } from './interrupt.ts'
 import type { Io } from './io.ts'
 import { progressLine, silentProgress } from './progress.ts'
-import { interruptible } from './search.ts'
 
 export interface Watching {
   /** Aborted by Ctrl-C. */

@@ -17,7 +17,7 @@ import { requestIn } from './sweep/asked.ts'
 import { type CheckOutcome, verdictOf } from './sweep/outcome.ts'
 import { type Failed, type Job, openQueue, triesMax } from './sweep/queue.ts'
 import { type CheckJob, checkQueue } from './sweep/queued-checks.ts'
-import { TaskThread } from './sweep/threads.ts'
+import { TaskThread } from './sweep/task-thread.ts'
 import { flagsIn, type HistoryOutcome } from './verify/away.ts'
 import { type HistoryJob, historyQueue } from './verify/queued.ts'
 

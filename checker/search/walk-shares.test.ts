@@ -3,6 +3,7 @@ import fc from 'fast-check'
 import omit from 'lodash/omit.js'
 import { afterEach, describe, expect, it } from 'vitest'
 import { isUserError } from '../../core/errors.ts'
+import { finish } from '../../core/in-slices.ts'
 import { effort } from '../../core/testing/effort.ts'
 import { check, walkShares } from '../check.ts'
 import type { Model } from '../language/model.ts'
@@ -33,7 +34,7 @@ function shared(model: Model, options: CheckOptions, threads: number): readonly 
   return Array.from({ length: threads }, (_, thread) => {
     const own = Array.from({ length: count }, (_, block) => block).filter((block) => block % threads === thread)
     try {
-      return structuredClone(walkShares(model, options, { next: () => own.shift() ?? null, end: () => {} }))
+      return structuredClone(finish(walkShares(model, options, { next: () => own.shift() ?? null, end: () => {} })))
     } catch (error) {
       if (isUserError(error)) return []
       throw error

@@ -72,7 +72,15 @@ export function* shareWalks(
     const space = new Space(machine, search.limits.reserve)
     const findings = new Findings(1, (property) => search.judge.retire(property), { space, witness: search.findings.witness })
     const own = { ...search, space, findings }
-    const { limit, walks, generated, depth, ends, reached } = yield* walk(own, block * blocks.walks)
+    let walked: WalkExploration
+    try {
+      walked = yield* walk(own, block * blocks.walks)
+    } catch {
+      // An earlier block may have a counterexample. If none has, whoever puts the shares together misses this one, walks it, and meets the error.
+      turns.end()
+      break
+    }
+    const { limit, walks, generated, depth, ends, reached } = walked
     if (limit !== 'walks') turns.end()
     const { layout, size } = space.table
     const words = new Int32Array(size * layout.words)

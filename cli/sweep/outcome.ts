@@ -1,5 +1,5 @@
 /** One check of many, with what came of it. */
-import type { CheckResult, Verdict } from '../../checker/index.ts'
+import type { CheckResult, Model, Verdict } from '../../checker/index.ts'
 import { isUserError } from '../../core/errors.ts'
 import type { Io } from '../io.ts'
 import { loadModel } from '../load-model.ts'
@@ -7,7 +7,7 @@ import type { CheckRequest } from '../reproduce.ts'
 import { search } from '../search.ts'
 import { differences, editionOf } from './edition.ts'
 import type { Failed } from './queue.ts'
-import type { CheckTask } from './threads.ts'
+import type { CheckTask } from './task-thread.ts'
 
 /** A result; or why there is none: the model refuses the constants, or the check did not come to its end. */
 export type CheckOutcome = { readonly result: CheckResult } | { readonly refused: string } | Failed
@@ -20,6 +20,8 @@ export interface Checked {
 /** Runs many checks, and tells of each when it is done. */
 export interface Runner {
   run(requests: readonly CheckRequest[], signal: AbortSignal, done: (index: number, outcome: CheckOutcome) => void): Promise<void>
+  /** To be called after the last run, also if it throws. */
+  end?(): Promise<void>
 }
 
 /** Where there is no result, nothing is known. */
@@ -32,9 +34,18 @@ export async function outcomeOf({ request, edition }: CheckTask, io: Io): Promis
     const { model, parts } = await loadModel(request.model, io.cwd)
     const other = edition === undefined ? [] : differences(edition, editionOf(parts))
     if (other.length > 0) return { failed: `a worker has another version of the model (${other.join(', ')}); copy the files to it` }
-    return { result: (await search(model, request, true, io)).result }
+    return await outcomeFor(model, request, io)
   } catch (error) {
-    if (!isUserError(error)) throw error
-    return error.code === 'bad-constant' ? { refused: error.message } : { failed: error.message }
+    return without(error)
   }
+}
+
+export function outcomeFor(model: Model, request: CheckRequest, io: Io, signal?: AbortSignal): Promise<CheckOutcome> {
+  return search(model, request, true, io, signal).then(({ result }) => ({ result }), without)
+}
+
+/** Why there is no result. */
+export function without(error: unknown): Exclude<CheckOutcome, { readonly result: CheckResult }> {
+  if (!isUserError(error)) throw error
+  return error.code === 'bad-constant' ? { refused: error.message } : { failed: error.message }
 }

@@ -6,11 +6,11 @@ import { pick } from '../../core/collections.ts'
 import { isUserError, UserError } from '../../core/errors.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { requireOutputs } from '../files.ts'
+import { interruptible } from '../interrupt.ts'
 import { exitStatus, type Io, printingTo } from '../io.ts'
 import { type LoadedModel, loadModel } from '../load-model.ts'
 import { progressBeside } from '../progress.ts'
 import type { CheckRequest } from '../reproduce.ts'
-import { interruptible } from '../search.ts'
 import { saveTrace } from '../trace-file.ts'
 import { type Checked, type CheckOutcome, type Runner, verdictOf } from './outcome.ts'
 import { smallest, sweepText } from './report.ts'
@@ -51,6 +51,7 @@ export async function checkAll(requests: readonly CheckRequest[], { json, failFa
   } finally {
     progress.clear()
     interruption.end()
+    await runner.end?.()
   }
   const why = interruption.signal.aborted ? 'interrupted' : 'not run: another check found a violation'
   const checked = requests.map((request, i): Checked => ({ request, outcome: outcomes[i] ?? { failed: why } }))

@@ -1,9 +1,10 @@
-/** A thread that does what `threads.ts` gives it, one task after the other. */
+/** A thread that does what `task-thread.ts` gives it, one task after the other. */
 import { Console } from 'node:console'
 import { parentPort } from 'node:worker_threads'
 import { processIo } from '../io.ts'
-import { outcomeOf } from './outcome.ts'
-import type { WorkerTask } from './threads.ts'
+import { loadModel } from '../load-model.ts'
+import { outcomeOf, without } from './outcome.ts'
+import type { WorkerTask } from './task-thread.ts'
 
 // What a user's model prints must not get between the results.
 globalThis.console = new Console(process.stderr, process.stderr)
@@ -11,8 +12,9 @@ globalThis.console = new Console(process.stderr, process.stderr)
 const io = processIo()
 
 async function done(task: WorkerTask): Promise<object> {
+  if ('load' in task) return loadModel(task.load, io.cwd).then(() => ({}), without)
   if ('request' in task) return outcomeOf(task, io)
-  if ('walks' in task) return (await import('./walks.ts')).walksOf(task, io)
+  if ('walks' in task) return (await import('./walks.ts')).walksOf(task, io).catch(without)
   const { judgeAway } = await import('../verify/away.ts')
   return judgeAway(task, io)
 }

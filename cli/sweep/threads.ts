@@ -1,74 +1,49 @@
 /** Runs checks on this machine, several at a time, in threads. */
-import { Worker } from 'node:worker_threads'
-import type { CheckRequest } from '../reproduce.ts'
-import type { HistoryTask } from '../verify/away.ts'
-import type { Edition } from './edition.ts'
-import type { CheckOutcome, Runner } from './outcome.ts'
-import type { Failed } from './queue.ts'
-import type { WalkTask } from './walks.ts'
+import type { Model } from '../../checker/index.ts'
+import type { Io } from '../io.ts'
+import { type CheckOutcome, outcomeFor, type Runner } from './outcome.ts'
+import { aloneText, TaskThread } from './task-thread.ts'
 
-/** What a thread is told to do: a check, some of its walks, or to judge a history. */
-export type WorkerTask = CheckTask | WalkTask | HistoryTask
-
-export interface CheckTask {
-  readonly request: CheckRequest
-  /** What the model's files must be, where another machine asks. */
-  readonly edition?: Edition
-}
-
-/** @param count how many run at a time */
-export function threads(count: number): Runner {
+/**
+ * @param count how many run at a time
+ * @param model is checked by this thread if no other can load it
+ */
+export function threads(count: number, model: Model, io: Io): Runner {
+  const ending = new AbortController()
+  const all = Array.from({ length: count }, () => new TaskThread(ending.signal))
+  const end = (): void => ending.abort()
+  let isAlone = false
   return {
     async run(requests, signal, done) {
-      const waiting = requests.entries()
-      const runAll = async (): Promise<void> => {
-        const thread = new TaskThread(signal)
-        for (const [index, request] of waiting) {
-          const outcome = await thread.run<CheckOutcome>({ request })
-          if (outcome === null) break
-          done(index, outcome)
+      const waiting = [...requests.entries()]
+      let failure: string | undefined
+      const runAll = async (thread: TaskThread, load: string): Promise<void> => {
+        const loaded = await thread.run<{ readonly failed?: string }>({ load })
+        failure ??= loaded?.failed
+        if (loaded?.failed !== undefined) return
+        for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
+          const outcome = await thread.run<CheckOutcome>({ request: next[1] })
+          if (outcome === null) return
+          done(next[0], outcome)
         }
-        await thread.end()
       }
-      await Promise.all(Array.from({ length: Math.min(count, requests.length) }, runAll))
+      signal.addEventListener('abort', end)
+      if (!isAlone && !signal.aborted)
+        await Promise.all(requests.slice(0, count).map((request, i) => runAll(all[i] as TaskThread, request.model)))
+      signal.removeEventListener('abort', end)
+      if (failure !== undefined && waiting.length > 0) {
+        isAlone = true
+        io.stderr.write(aloneText(failure))
+      }
+      for (const [index, request] of waiting) {
+        const outcome = signal.aborted ? null : await outcomeFor(model, request, io, signal)
+        if (outcome === null || signal.aborted) return
+        done(index, outcome)
+      }
     },
-  }
-}
-
-/** A thread for one task at a time; another one takes its place if it ends. */
-export class TaskThread {
-  readonly #signal: AbortSignal
-  #thread: Worker | null = null
-
-  /** @param signal ends the task that runs */
-  constructor(signal: AbortSignal) {
-    this.#signal = signal
-  }
-
-  /** What comes of a task; `null` where the signal has ended it. */
-  run<Result>(task: WorkerTask): Promise<Result | Failed | null> {
-    const signal = this.#signal
-    if (signal.aborted) return Promise.resolve(null)
-    this.#thread ??= new Worker(new URL('./thread.js', import.meta.url))
-    const thread = this.#thread
-    return new Promise((resolve) => {
-      const finish = (outcome: Result | Failed | null, isAlive: boolean): void => {
-        thread.off('message', answered).off('error', failed).off('exit', ended)
-        signal.removeEventListener('abort', abort)
-        if (!isAlive) this.#thread = null
-        resolve(outcome)
-      }
-      const answered = (outcome: Result): void => finish(outcome, true)
-      const failed = (error: Error): void => finish({ failed: `ended without a result: ${error.message}` }, false)
-      const ended = (): void => finish(signal.aborted ? null : { failed: 'ended without a result' }, false)
-      const abort = (): void => void thread.terminate()
-      thread.on('message', answered).on('error', failed).on('exit', ended)
-      signal.addEventListener('abort', abort)
-      thread.postMessage(task)
-    })
-  }
-
-  async end(): Promise<void> {
-    await this.#thread?.terminate()
+    async end() {
+      end()
+      await Promise.all(all.map((thread) => thread.end()))
+    },
   }
 }

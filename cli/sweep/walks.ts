@@ -1,17 +1,21 @@
 /** Random walks that several threads share (`--workers`). */
 
 import { walkShares } from '../../checker/check.ts'
+import type { Model } from '../../checker/index.ts'
 import { checkOptionNames } from '../../checker/options.ts'
+import type { Progress } from '../../checker/result.ts'
 import type { SharedWalks, WalkShare } from '../../checker/search/walk-shares.ts'
 import { blocks } from '../../checker/search/walks.ts'
 import { pick } from '../../core/collections.ts'
+import { finish } from '../../core/in-slices.ts'
 import { counted, plural } from '../../core/text/quantities.ts'
+import { inSlices } from '../interrupt.ts'
 import type { Io } from '../io.ts'
 import { loadModel } from '../load-model.ts'
 import type { ProgressLine } from '../progress.ts'
 import type { CheckRequest } from '../reproduce.ts'
 import { askedOf } from './asked.ts'
-import { TaskThread } from './threads.ts'
+import { aloneText, TaskThread } from './task-thread.ts'
 
 export interface WalkTask {
   readonly walks: CheckRequest
@@ -29,10 +33,16 @@ function endAt(turns: Int32Array, block: number): void {
   for (let last = Atomics.load(turns, end); block < last; last = Atomics.load(turns, end)) Atomics.compareExchange(turns, end, last, block)
 }
 
-/** Has threads take the walks of a check. What one of them fails to do is missing, and left to the caller. */
-export async function walkTogether(request: CheckRequest, progress: ProgressLine, signal: AbortSignal): Promise<SharedWalks> {
+/** Takes the walks of a check together with other threads. What one of them fails to do is missing, and left to the caller. */
+export async function walkTogether(
+  model: Model,
+  request: CheckRequest,
+  progress: ProgressLine,
+  signal: AbortSignal,
+  io: Io,
+): Promise<SharedWalks> {
   const began = now()
-  const { model, workers = 1, walks = 10_000 } = request
+  const { workers = 1, walks = 10_000 } = request
   const count = Math.ceil(walks / blocks.walks)
   const turns = new Int32Array(new SharedArrayBuffer(8))
   turns[end] = count
@@ -42,12 +52,26 @@ export async function walkTogether(request: CheckRequest, progress: ProgressLine
     const begun = Math.min(walks, blocks.walks * Atomics.load(turns, next))
     progress.say(`${counted(begun)} of ${plural(walks, 'walk')} begun`)
   }, 100)
-  // They end by themselves soon after an interrupt, and have something to show then.
-  const threads = Array.from({ length: Math.min(workers, count) }, () => new TaskThread(new AbortController().signal))
+  // Not the signal: they end by themselves soon after an interrupt, and have something to show then.
+  const needless = new AbortController()
+  const threads = Array.from({ length: Math.min(workers, count) - 1 }, () => new TaskThread(needless.signal))
+  const task: WalkTask = { walks: { ...askedOf(request), model: request.model }, turns, began }
+  let failure: string | undefined
+  const others = threads.map(async (thread) => {
+    const shares = (await thread.run<readonly WalkShare[]>(task)) ?? []
+    if (!('failed' in shares)) return shares
+    failure ??= shares.failed
+    endAt(turns, Atomics.load(turns, next))
+    return []
+  })
   try {
-    const task: WalkTask = { walks: { ...askedOf(request), model }, turns, began }
-    const shares = await Promise.all(threads.map((thread) => thread.run<readonly WalkShare[]>(task)))
-    return { threads: shares.map((some) => (some === null || 'failed' in some ? [] : some)), ms: now() - began }
+    const own = await inSlices(sharesOf(model, task), () => undefined)
+    // Most counterexamples are found before the others have loaded the model.
+    if (own[0]?.block === 0 && own[0].limit === null && Atomics.load(turns, end) === 1) needless.abort()
+    const shares = [own, ...(await Promise.all(others))]
+    progress.clear()
+    if (failure !== undefined) io.stderr.write(aloneText(failure))
+    return { threads: shares, ms: now() - began }
   } finally {
     clearInterval(drawing)
     signal.removeEventListener('abort', stop)
@@ -55,9 +79,13 @@ export async function walkTogether(request: CheckRequest, progress: ProgressLine
   }
 }
 
-/** What a thread does of it. */
-export async function walksOf({ walks: request, turns, began }: WalkTask, io: Io): Promise<readonly WalkShare[]> {
-  const { model } = await loadModel(request.model, io.cwd)
+/** What another thread does of it. */
+export async function walksOf(task: WalkTask, io: Io): Promise<readonly WalkShare[]> {
+  const { model } = await loadModel(task.walks.model, io.cwd)
+  return finish(sharesOf(model, task))
+}
+
+function sharesOf(model: Model, { walks: request, turns, began }: WalkTask): Generator<Progress, readonly WalkShare[], void> {
   const { timeMs } = request
   // Starting the thread and loading the model has taken some of it.
   const left = timeMs === undefined ? {} : { timeMs: Math.max(1, timeMs - (now() - began)) }

@@ -1,0 +1,80 @@
+/** Judges tables by one search after the other, or by several at the same time. */
+import { type Model, type TableResult, UserError } from '../checker/index.ts'
+import { TableJudging, type TableSearch, tableOptionNames } from '../checker/table.ts'
+import { pick } from '../core/collections.ts'
+import { plural } from '../core/text/quantities.ts'
+import { inSlices, interruptible } from './interrupt.ts'
+import { clock, type Io } from './io.ts'
+import { type ProgressLine, progressText } from './progress.ts'
+import type { CheckRequest } from './reproduce.ts'
+import type { CheckOutcome, Runner } from './sweep/outcome.ts'
+
+/** What runs searches at the same time, and after how long it takes over. */
+export interface Spreading {
+  readonly runner: Runner
+  readonly afterMs: number
+}
+
+/** A limit on time is for all tables. */
+export async function judgeTables(
+  model: Model,
+  names: readonly string[],
+  request: CheckRequest,
+  progress: ProgressLine,
+  io: Io,
+  spreading?: Spreading,
+): Promise<readonly TableResult[]> {
+  const interruption = interruptible(io, progress)
+  const { timeMs, ...limits } = pick(request, tableOptionNames)
+  const end = performance.now() + (timeMs ?? Number.POSITIVE_INFINITY)
+  const timeout = new AbortController()
+  const timer = setInterval(() => performance.now() >= end && timeout.abort(), 50)
+  const signal = AbortSignal.any([interruption.signal, timeout.signal])
+  const now = clock(io)
+  const began = now()
+
+  const alone = (judging: TableJudging, wanted: TableSearch, say: (more: string) => void): Promise<void> =>
+    inSlices(judging.search(wanted, { ...limits, timeMs: end - performance.now(), signal: interruption.signal }), ({ search }) => {
+      say(`; ${wanted.row}, ${wanted.column}: ${progressText(search, 'bfs')}`)
+      return undefined
+    })
+
+  const together = async (judging: TableJudging, first: TableSearch, say: () => void, runner: Runner): Promise<void> => {
+    const wanted = [first]
+    for (let next = judging.take(); next !== null; next = judging.take()) wanted.push(next)
+    const left = new Set(wanted)
+    const requests = wanted.map(({ search }): CheckRequest => ({ ...limits, ...search, model: request.model }))
+    await runner.run(requests, signal, (index, outcome) => {
+      const search = wanted[index] as TableSearch
+      judging.answer(search, resultOf(outcome, search))
+      left.delete(search)
+      say()
+    })
+    for (const search of left) judging.answer(search, interruption.signal.aborted ? 'interrupted' : 'time')
+  }
+
+  const results: TableResult[] = []
+  try {
+    for (const name of names) {
+      const started = performance.now()
+      const judging = new TableJudging(model, name)
+      const say = (more = ''): void => progress.say(`${name}: ${judging.decided} of ${plural(judging.cells, 'cell')}${more}`)
+      for (let wanted = judging.take(); wanted !== null; wanted = judging.take()) {
+        if (spreading === undefined || now() - began < spreading.afterMs) await alone(judging, wanted, say)
+        else await together(judging, wanted, say, spreading.runner)
+      }
+      results.push(judging.result((performance.now() - started) / 1000))
+    }
+    return results
+  } finally {
+    clearInterval(timer)
+    progress.clear()
+    interruption.end()
+    await spreading?.runner.end?.()
+  }
+}
+
+function resultOf(outcome: CheckOutcome, { row, column }: TableSearch) {
+  if ('result' in outcome) return outcome.result
+  throw new UserError('bad-model', `row "${row}", column "${column}": ${'refused' in outcome ? outcome.refused : outcome.failed}`)
+}

@@ -1,0 +1,59 @@
+/** A thread of this process, and the tasks that it takes. */
+import { Worker } from 'node:worker_threads'
+import type { CheckRequest } from '../reproduce.ts'
+import type { HistoryTask } from '../verify/away.ts'
+import type { Edition } from './edition.ts'
+import type { Failed } from './queue.ts'
+import type { WalkTask } from './walks.ts'
+
+/** What a thread is told to do: to load a model, a check, some of its walks, or to judge a history. */
+export type WorkerTask = { readonly load: string } | CheckTask | WalkTask | HistoryTask
+
+export interface CheckTask {
+  readonly request: CheckRequest
+  /** What the model's files must be, where another machine asks. */
+  readonly edition?: Edition
+}
+
+/** What is said where the model cannot be loaded twice, for example. */
+export function aloneText(failure: string): string {
+  return `going on with one thread, as another one failed: ${failure}\n`
+}
+
+/** A thread for one task at a time; another one takes its place if it ends. */
+export class TaskThread {
+  readonly #signal: AbortSignal
+  #thread: Worker | null = null
+
+  /** @param signal ends the task that runs */
+  constructor(signal: AbortSignal) {
+    this.#signal = signal
+  }
+
+  /** What comes of a task; `null` where the signal has ended it. */
+  run<Result>(task: WorkerTask): Promise<Result | Failed | null> {
+    const signal = this.#signal
+    if (signal.aborted) return Promise.resolve(null)
+    this.#thread ??= new Worker(new URL('./thread.js', import.meta.url))
+    const thread = this.#thread
+    return new Promise((resolve) => {
+      const finish = (outcome: Result | Failed | null, isAlive: boolean): void => {
+        thread.off('message', answered).off('error', failed).off('exit', ended)
+        signal.removeEventListener('abort', abort)
+        if (!isAlive) this.#thread = null
+        resolve(outcome)
+      }
+      const answered = (outcome: Result): void => finish(outcome, true)
+      const failed = (error: Error): void => finish({ failed: `ended without a result: ${error.message}` }, false)
+      const ended = (): void => finish(signal.aborted ? null : { failed: 'ended without a result' }, false)
+      const abort = (): void => void thread.terminate()
+      thread.on('message', answered).on('error', failed).on('exit', ended)
+      signal.addEventListener('abort', abort)
+      thread.postMessage(task)
+    })
+  }
+
+  async end(): Promise<void> {
+    await this.#thread?.terminate()
+  }
+}
