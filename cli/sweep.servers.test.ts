@@ -38,6 +38,11 @@ describe('check --sweep', () => {
     )
   })
 
+  it('has nothing to warn of with many threads', async () => {
+    const { result, stderr } = await found('token-ring', '--strategy', 'random', '--walks', '1', '--seeds', '1..11', '--workers', '11')
+    expect([result.document.checks.length, stderr]).toEqual([11, ''])
+  })
+
   it('refuses ranges that are none, and names what the model refuses', async () => {
     const run = async (...more: string[]) => (await start(['check', ...more], tmpdir())).stderr
     expect(await run('raft', '--sweep', 'servers=3..1')).toBe('error: --sweep servers=3..1: the range is empty; write 1..3\n')

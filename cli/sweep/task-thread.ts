@@ -1,4 +1,5 @@
 /** A thread of this process, and the tasks that it takes. */
+import { setMaxListeners } from 'node:events'
 import { Worker } from 'node:worker_threads'
 import type { CheckRequest } from '../reproduce.ts'
 import type { HistoryTask } from '../verify/away.ts'
@@ -28,6 +29,8 @@ export class TaskThread {
   /** @param signal ends the task that runs */
   constructor(signal: AbortSignal) {
     this.#signal = signal
+    // All threads listen to one signal, and Node warns of more than ten.
+    setMaxListeners(0, signal)
   }
 
   /** What comes of a task; `null` where the signal has ended it. */
