@@ -97,7 +97,7 @@ export class ZookeeperConnection {
     await this.#request(operations.set, (request) => request.bytes(path).bytes(data).int(version))
   }
 
-  /** The server has applied all that the leader has done by now. */
+  /** A follower has applied all that the leader has committed by now. The leader itself answers at once. */
   async sync(path: string): Promise<void> {
     await this.#request(operations.sync, (request) => request.bytes(path))
   }

@@ -50,7 +50,7 @@ export class ZookeeperLock implements LockService {
 
   async release(client: string, token: number): Promise<boolean> {
     const connection = await this.#of(client)
-    await connection.sync(this.#place.lock)
+    await this.#catchUp(connection)
     const isOwn = (await connection.stat(this.#place.lock))?.created === token
     if (isOwn) await connection.remove(this.#place.lock)
     return isOwn
@@ -75,7 +75,7 @@ export class ZookeeperLock implements LockService {
 
   async observe(): Promise<StoredLock> {
     const resource = await this.#of('resource')
-    await resource.sync(this.#folder)
+    await this.#catchUp(resource)
     const holder = (await resource.stat(this.#place.lock)) === null ? null : (await resource.get(this.#place.lock)).data
     const { data } = await resource.get(this.#place.resource)
     return { holder, acted: data === unused ? null : Number(data) }
@@ -89,7 +89,7 @@ export class ZookeeperLock implements LockService {
     }
     this.#ended.clear()
     const resource = await this.#of('resource')
-    await resource.sync(this.#folder)
+    await this.#catchUp(resource)
     if ((await resource.stat(this.#place.lock)) !== null) await resource.remove(this.#place.lock)
     await resource.set(this.#place.resource, unused)
   }
@@ -105,6 +105,11 @@ export class ZookeeperLock implements LockService {
       await janitor.closeSession()
     }
     for (const connection of connections) connection.drop()
+  }
+
+  /** By a write, as `sync` is not enough: a follower may have answered what the leader has yet to apply, and the leader's `sync` does not wait for that. */
+  #catchUp(connection: ZookeeperConnection): Promise<void> {
+    return connection.set(this.#folder, '')
   }
 
   async #of(who: string): Promise<ZookeeperConnection> {
