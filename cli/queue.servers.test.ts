@@ -68,6 +68,26 @@ describe.skipIf(redisProgram() === null)(`check --queue${redisProgram() === null
     expect(ended.map(({ stderr }) => stderr).join()).not.toContain('secret')
   })
 
+  it.concurrent('gives up a check that has killed three workers, but not one that was running beside it', async () => {
+    const there = join(folder, 'deadly')
+    mkdirSync(there)
+    // The harmless check does not end before two workers have died, and takes long enough to die with a third.
+    const acting = `
+      if (c.clients === 2) { appendFileSync('deaths', '+'); process.kill(process.pid, 'SIGKILL') }
+      do Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1000); while (readFileSync('deaths').length < 2);`
+    const model = lockModel.replace('s.holder = i', `${acting}\n$&`).replace('s.holder === 1', 's.holder === 0')
+    writeFileSync(join(there, 'lock.ts'), `import { appendFileSync, readFileSync } from 'node:fs'\n${model}`)
+    writeFileSync(join(there, 'deaths'), '')
+    const apart = ['--queue', `${url}/2`]
+    const checked = start(['check', './lock.ts', '--sweep', 'clients=1..2', '--json', ...apart], there)
+    const work = () =>
+      start(['worker', './lock.ts', '--workers', '2', ...apart], there, (_, kill) => void checked.then(() => kill('SIGTERM')))
+    for (let i = 0; i < 3; i++) expect((await work()).signal).toBe('SIGKILL')
+    await work()
+    expect(verdicts(await checked)).toEqual(['holds', 'ended 3 workers without a result'])
+    expect(readFileSync(join(there, 'deaths'), 'utf8')).toBe('+++')
+  })
+
   it.concurrent('judges a model only where the worker has the same files', async () => {
     const there = join(folder, 'there')
     mkdirSync(there)

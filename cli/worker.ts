@@ -17,6 +17,7 @@ import { requestIn } from './sweep/asked.ts'
 import { type CheckOutcome, verdictOf } from './sweep/outcome.ts'
 import { type Failed, type Job, openQueue, triesMax } from './sweep/queue.ts'
 import { type CheckJob, checkQueue } from './sweep/queued-checks.ts'
+import { RunningJobs } from './sweep/running-jobs.ts'
 import { TaskThread } from './sweep/task-thread.ts'
 import { flagsIn, type HistoryOutcome } from './verify/away.ts'
 import { type HistoryJob, historyQueue } from './verify/queued.ts'
@@ -53,6 +54,7 @@ async function work(names: readonly string[], { queue, histories, workers = usab
   const { bullmq, options } = await openQueue(queue)
   const build = packageBuild()
   const stopping = new AbortController()
+  const running = new RunningJobs()
 
   const takers = duties.map((duty) => {
     const taker = new bullmq.Worker<Job, object>(
@@ -60,11 +62,12 @@ async function work(names: readonly string[], { queue, histories, workers = usab
       async (job, token) => {
         if (job.data.build !== build)
           return { failed: `a worker runs another build of Counterpoint (${build}, not ${job.data.build}); install the same one` }
-        const thread = new TaskThread(stopping.signal)
-        const done = await duty.do(job.data, thread)
-        await thread.end()
+        const isLastTry = job.stalledCounter >= triesMax - 1
+        const done = running.admits(isLastTry) ? await running.add(inThread(duty, job.data, stopping.signal), isLastTry) : null
         if (done === null) {
           await job.moveToWait(token)
+          // Or this place would take the job again at once.
+          await running.ended()
           throw new bullmq.WaitingError()
         }
         const [outcome, said] = done
@@ -84,6 +87,11 @@ async function work(names: readonly string[], { queue, histories, workers = usab
   stopping.abort()
   await Promise.all(takers.map((taker) => taker.close()))
   return exitStatus.holds
+}
+
+async function inThread(duty: Duty, job: Job, signal: AbortSignal): ReturnType<Duty['do']> {
+  const thread = new TaskThread(signal)
+  return duty.do(job, thread).finally(() => thread.end())
 }
 
 /** What a name on the command line asks for: checks of a model, or histories of a specification. */
