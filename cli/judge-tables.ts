@@ -28,6 +28,7 @@ export async function judgeTables(
   const { timeMs, ...limits } = pick(request, tableOptionNames)
   const end = performance.now() + (timeMs ?? Number.POSITIVE_INFINITY)
   const timeout = new AbortController()
+  // Not one timeout, which cannot be longer than 24 days.
   const timer = setInterval(() => performance.now() >= end && timeout.abort(), 50)
   const signal = AbortSignal.any([interruption.signal, timeout.signal])
   const now = clock(io)

@@ -7,7 +7,7 @@ import { setTimeout } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import type { CheckResult } from '../checker/index.ts'
-import { binary, root, start, startInTurn } from './testing/process.ts'
+import { binary, root, shell, start, startInTurn } from './testing/process.ts'
 
 let folder: string
 beforeAll(() => {
@@ -66,6 +66,16 @@ it.each([
   expect(resumed?.stderr).toBe('')
   expect(found(JSON.parse(resumed?.stdout ?? ''))).toEqual(found(JSON.parse(whole?.stdout ?? '')))
   rmSync(join(folder, 'kept'), { recursive: true })
+})
+
+it('a search for which there is no more room says so, and goes on when there is', async () => {
+  const argv = ['check', 'two-phase-commit', '--set', 'resourceManagers=7', '--json']
+  // Of more than 3 MB. A limit on the size of files makes a write fail halfway, as a full disk does.
+  const full = shell(`ulimit -f 1000; "${process.execPath}" eager.mjs ${argv.join(' ')} --disk full`, folder)
+  expect(full.status).toBe(2)
+  expect(full.stderr).toMatch(/^error: --disk full: cannot write \(.*\); make room, and go on with --resume\n$/)
+  const [whole, resumed] = await Promise.all([start(argv, folder), start([...argv, '--resume', 'full'], folder)])
+  expect(found(JSON.parse(resumed.stdout))).toEqual(found(JSON.parse(whole.stdout)))
 })
 
 it('files that only have the names of those of a search are left alone', () => {

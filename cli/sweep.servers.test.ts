@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import type { CheckResult } from '../checker/index.ts'
 import { start } from './testing/process.ts'
-import { tableModel } from './testing/user-model.ts'
+import { lockModel, tableModel } from './testing/user-model.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'counterpoint-sweep-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -36,6 +36,13 @@ describe('check --sweep', () => {
     expect(stdout).toMatch(
       /\n✗ mutualExclusion is violated\n[\s\S]*\nreproduce: counterpoint check token-ring --set nodes=2 --bug pass-while-inside\n$/,
     )
+  })
+
+  it('names the actions that none of the checks has enabled', async () => {
+    const rare = (name: string, clients: number) => `${name}: on.action({ when: () => c.clients === ${clients}, then: () => {} }),`
+    writeFileSync(join(folder, 'rare.ts'), lockModel.replace('release:', `${rare('withThree', 3)} ${rare('withFour', 4)} $&`))
+    const { stdout } = await start(['check', './rare.ts', '--sweep', 'clients=2..3'], folder)
+    expect(stdout).toContain('\nnever enabled in any of them: withFour\n')
   })
 
   it('has nothing to warn of with many threads', async () => {

@@ -36,16 +36,16 @@ export async function outcomeOf({ request, edition }: CheckTask, io: Io): Promis
     if (other.length > 0) return { failed: `a worker has another version of the model (${other.join(', ')}); copy the files to it` }
     return await outcomeFor(model, request, io)
   } catch (error) {
-    return without(error)
+    return failureOf(error)
   }
 }
 
 export function outcomeFor(model: Model, request: CheckRequest, io: Io, signal?: AbortSignal): Promise<CheckOutcome> {
-  return search(model, request, true, io, signal).then(({ result }) => ({ result }), without)
+  return search(model, request, true, io, signal).then(({ result }) => ({ result }), failureOf)
 }
 
 /** Why there is no result. */
-export function without(error: unknown): Exclude<CheckOutcome, { readonly result: CheckResult }> {
+export function failureOf(error: unknown): Exclude<CheckOutcome, { readonly result: CheckResult }> {
   if (!isUserError(error)) throw error
   return error.code === 'bad-constant' ? { refused: error.message } : { failed: error.message }
 }

@@ -3,7 +3,7 @@ import { Console } from 'node:console'
 import { parentPort } from 'node:worker_threads'
 import { processIo } from '../io.ts'
 import { loadModel } from '../load-model.ts'
-import { outcomeOf, without } from './outcome.ts'
+import { failureOf, outcomeOf } from './outcome.ts'
 import type { WorkerTask } from './task-thread.ts'
 
 // What a user's model prints must not get between the results.
@@ -12,9 +12,9 @@ globalThis.console = new Console(process.stderr, process.stderr)
 const io = processIo()
 
 async function done(task: WorkerTask): Promise<object> {
-  if ('load' in task) return loadModel(task.load, io.cwd).then(() => ({}), without)
+  if ('load' in task) return loadModel(task.load, io.cwd).then(() => ({}), failureOf)
   if ('request' in task) return outcomeOf(task, io)
-  if ('walks' in task) return (await import('./walks.ts')).walksOf(task, io).catch(without)
+  if ('walks' in task) return (await import('./walks.ts')).walksOf(task, io).catch(failureOf)
   const { judgeAway } = await import('../verify/away.ts')
   return judgeAway(task, io)
 }
