@@ -12,6 +12,7 @@ import type { Limit } from '../result.ts'
 import { HeldStates } from './held-states.ts'
 import { canLeaveStates, JournalRecorder } from './journal.ts'
 import { statesExpected } from './outlook.ts'
+import { Probes } from './probes.ts'
 import { judgeSteps, judgeTerminal, PerState, ProgressTimer, progressOf, type Search, type SearchRun } from './search.ts'
 import { StateBlocks } from './state-blocks.ts'
 
@@ -22,6 +23,7 @@ export function* bfs(search: Search): SearchRun {
   const recorder = journal && new JournalRecorder(search, journal, parents)
   const pacer = new ProgressTimer()
   const growth = new GrowthWatch(space)
+  const probes = new Probes(space, limits.seconds)
   let compiled = null as CompiledSearch | null
   let generated = saved?.generated ?? 0
   let terminal = saved?.terminal ?? 0
@@ -111,7 +113,8 @@ export function* bfs(search: Search): SearchRun {
       if (depth > limits.maxDepth) limit = 'depth'
       if (size > limits.maxStates) limit = 'states'
       if (pacer.due(done)) {
-        const expected = statesExpected({ levels, share: 1 - (levelEnd - head) / (levels.at(-1) ?? 1), next: size - levelEnd, found: size })
+        const share = 1 - (levelEnd - head) / (levels.at(-1) ?? 1)
+        const expected = statesExpected({ levels, share, next: size - levelEnd, found: size, sampled: probes.total(levels) })
         const growing = growth.at(limits.seconds())
         yield {
           ...progressOf(search, { generated: generated + (compiled?.generated ?? 0), frontier: size - head, depth }),

@@ -25,6 +25,19 @@ describe('the states that a search will find', () => {
     expect(expectedOf([1, 5, 9, 9, 5, 1])).toBeNull()
   })
 
+  it('lie between what the levels and random paths say, unless the search has passed that', () => {
+    const reached = (count: number) => ({
+      levels: bell.slice(0, count),
+      share: 0,
+      next: 0,
+      found: bell.slice(0, count).reduce((a, b) => a + b),
+    })
+    expect(statesExpected({ ...reached(12), sampled: 100_000 })).toEqual({ least: 31_623, most: 316_227 })
+    const { most } = expectedAfter(21) ?? { most: 0 }
+    expect((statesExpected({ ...reached(21), sampled: 4 * total })?.most ?? 0) / most).toBeCloseTo(2, 1)
+    expect(statesExpected({ ...reached(21), sampled: 10 })).toEqual(expectedAfter(21))
+  })
+
   it('are never fewer than are known', () => {
     expect(expectedAfter(41)?.least).toBe(total)
     expect(expectedAfter(41, 1, 0)?.least).toBe(total)

@@ -1,6 +1,7 @@
 /**
  * How many states a breadth-first search will find, judged by the sizes of its levels. How much larger each is than the one before falls with
- * the depth, about evenly in its logarithm: a line through the latest of these rates is followed until the levels are empty.
+ * the depth, about evenly in its logarithm: a line through the latest of these rates is followed until the levels are empty. Where random paths
+ * have given an estimate, too (`probes.ts`), the two are averaged.
  */
 import type { Progress } from '../result.ts'
 
@@ -13,10 +14,12 @@ interface Reached {
   readonly next: number
   /** All states so far. */
   readonly found: number
+  /** All states, by random paths. */
+  readonly sampled?: number | null
 }
 
 /** With fewer levels, there is no line to speak of, and while each is much larger than the one before, no end to be seen. */
-const [levelsMin, rateMax] = [7, Math.log(1.6)]
+const [levelsMin, growthMax] = [7, 1.6]
 /** So many levels are foreseen: a long chain of states would take as long to foresee as to search. */
 const levelsMax = 10_000
 /** Lines through few rates see a turn early, those through many are steady; what is foreseen is the least of them. */
@@ -24,21 +27,33 @@ const lines = [5, 8, 50]
 /** What is foreseen is mostly right within a factor of three, once a sixth of the states is known. */
 const [uncertainty, shareMin] = [Math.sqrt(10), 1 / 6]
 
+export function isEndInSight(levels: readonly number[]): boolean {
+  const [before = 1, last = 1] = levels.slice(-2)
+  return levels.length >= levelsMin && last <= growthMax * before
+}
+
 /** @returns a range whose ends are at most ten times apart; `null` where nobody can tell */
-export function statesExpected({ levels, share, next, found }: Reached): NonNullable<Progress['expected']> | null {
+export function statesExpected(reached: Reached): NonNullable<Progress['expected']> | null {
+  const { found, sampled = null } = reached
+  // An estimate that the search has passed says nothing any more.
+  const estimates = [byLevels(reached), sampled !== null && sampled >= found ? sampled : null].filter((total) => total !== null)
+  if (estimates.length === 0) return null
+  const total = estimates.reduce((product, one) => product * one) ** (1 / estimates.length)
+  return { least: Math.max(found, Math.ceil(total / uncertainty)), most: Math.max(found, Math.floor(total * uncertainty)) }
+}
+
+function byLevels({ levels, share, next, found }: Reached): number | null {
   const sizes = levels.slice(-Math.max(...lines) - 1)
   let known = found - next
   if (share > 0.3 && next > 0) {
     sizes.push(next / share)
     known += next / share
   }
-  if (sizes.length < levelsMin) return null
+  if (!isEndInSight(sizes)) return null
   const rates = sizes.slice(1).map((size, i) => Math.log(size / (sizes[i] as number)))
-  if ((rates.at(-1) as number) > rateMax) return null
   const most = found / shareMin
   const total = known + Math.min(...lines.map((count) => statesBeyond(sizes.at(-1) as number, rates.slice(-count), most)))
-  if (total > most) return null
-  return { least: Math.max(found, Math.ceil(total / uncertainty)), most: Math.max(found, Math.floor(total * uncertainty)) }
+  return total > most ? null : total
 }
 
 /** The states after a level of this size; where they are more than `most`, or lie too deep to look at all levels, infinitely many. */

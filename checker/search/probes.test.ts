@@ -1,0 +1,61 @@
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { type CheckOptions, cells, check, defineModel, explore, ids, type Model } from '../index.ts'
+import { setForTest } from '../testing/settings.ts'
+import { Probes, probing } from './probes.ts'
+
+beforeEach(() => {
+  let time = 0
+  // Progress is told of as often as can be.
+  vi.spyOn(performance, 'now').mockImplementation(() => (time += 1000))
+})
+afterEach(() => {
+  vi.restoreAllMocks()
+})
+
+const always = { after: 0, share: 1e6 }
+
+const counters = (count: number, most: number, brokenAt = Number.POSITIVE_INFINITY): Model =>
+  defineModel({
+    name: 'counters',
+    about: 'Counters that go up',
+    state: () => ({ counters: cells(count, 0) }),
+    actions: (on) => ({
+      count: on.action({
+        each: ids(count),
+        when: (s, i) => s.counters[i] < most,
+        then: (s, i) => {
+          if (s.counters.reduce((sum, one) => sum + one) === brokenAt) throw new Error('broken')
+          s.counters[i] += 1
+        },
+      }),
+    }),
+    properties: (is) => ({ natural: is.always((s) => s.counters[0] >= 0) }),
+  })
+
+/** The distinct estimates of a search, in order. */
+function estimates(model: Model, options: CheckOptions): (number | null)[] {
+  const total = vi.spyOn(Probes.prototype, 'total')
+  for (const _ of explore(model, options));
+  return [...new Set(total.mock.results.map(({ value }) => value))]
+}
+
+it('random paths foresee the states of a search within a factor of three', () => {
+  setForTest(probing, always)
+  const ratios = estimates(counters(5, 6), {}).flatMap((total) => (total === null ? [] : [total / 7 ** 5]))
+  expect(ratios.length).toBeGreaterThan(10)
+  expect(ratios.filter((ratio) => ratio < 1 / 3 || ratio > 3)).toEqual([])
+})
+
+it('they say nothing where they come to no end, or where the model throws beyond the limits of the search', () => {
+  setForTest(probing, always)
+  expect(estimates(counters(1, 10_000), { maxStates: 300 })).toEqual([null])
+  expect(estimates(counters(5, 6, 13), { maxDepth: 12 })).toEqual([null])
+})
+
+it('they change nothing of the result', () => {
+  const result = () => ({ ...check(counters(5, 6), { maxStates: 5000 }), seconds: 0, statesPerSecond: 0 })
+  setForTest(probing, { after: Number.POSITIVE_INFINITY })
+  const without = result()
+  Object.assign(probing, always)
+  expect(result()).toEqual(without)
+})
