@@ -62,6 +62,12 @@ export function workloads(smoke: boolean): Record<string, Workload> {
         },
       ]),
     ),
+    'raft, on disk': {
+      title: `raft, ${smoke ? 2 : 3} servers, with --disk`,
+      model: raft,
+      options: { constants: { servers: smoke ? 2 : 3 } },
+      isOnDisk: true,
+    },
     'two-phase-commit, orbits': {
       title: `two-phase commit, ${smoke ? 4 : 9} resource managers, with --symmetry`,
       model: twoPhaseCommit,

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { tuning } from '../checker/engine/compiled/tuning.ts'
 import { type CheckOptions, check, type Model } from '../checker/index.ts'
-import { checkInParts, foundIn } from '../checker/testing/kept-search.ts'
+import { checkInParts, foundIn, KeptSearch } from '../checker/testing/kept-search.ts'
 import { setForFile } from '../checker/testing/settings.ts'
 import { chubby } from './chubby/chubby.ts'
 import { tokenRing } from './mutual-exclusion/token-ring.ts'
@@ -21,4 +21,10 @@ describe('a search that was ended goes on to the same result', () => {
   ])('%s', (_, model, options, ends) => {
     expect(foundIn(checkInParts(model, options, ends))).toEqual(foundIn(check(model, options)))
   })
+})
+
+it('raft has about 8 bytes a state in memory where its states stay in the journal, not the 12 of whole ones', () => {
+  const { verdict, distinct, generated, bytesPerState } = check(raft, { journal: new KeptSearch(true) })
+  expect([verdict, distinct, generated]).toEqual(['holds', 4_259_001, 19_514_725])
+  expect(bytesPerState).toBeLessThan(9)
 })

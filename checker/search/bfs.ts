@@ -65,6 +65,7 @@ export function* bfs(search: Search): SearchRun {
       {
         ...search,
         ...(store && { store }),
+        isOnDisk: mayLeave,
         orbits,
         workers: workersWithin(limits.memoryMax, workers),
         found: (found, state) => findings.states(found, levels.length + 1, { state }),

@@ -4,7 +4,7 @@ import { LimitReached } from '../../core/budget.ts'
 import { check } from '../check.ts'
 import { tuning } from '../engine/compiled/tuning.ts'
 import { cell, cells, defineModel, ids } from '../index.ts'
-import { KeptSearch } from '../testing/kept-search.ts'
+import { byHalves, KeptSearch } from '../testing/kept-search.ts'
 import { setForTest } from '../testing/settings.ts'
 import * as limiting from './limits.ts'
 
@@ -46,6 +46,7 @@ it.each([
   ['in JavaScript', { from: Number.POSITIVE_INFINITY }, () => ({})],
   ['by the compiled loop', compiled, () => ({})],
   ['that leaves its states in a journal', { ...compiled, windowStates: 1 }, () => ({ journal: new KeptSearch(true) })],
+  ['that knows them by their halves', { ...compiled, ...byHalves, halvesFrom: 1000 }, () => ({ journal: new KeptSearch(true) })],
   [
     'by threads',
     { ...compiled, helpersFrom: 1, threadsMax: 4, roundsMin: 0, isPaced: false, isFirstAtWork: false },

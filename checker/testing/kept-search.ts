@@ -7,6 +7,9 @@ import { HeldStates } from '../search/held-states.ts'
 import { type Checkpoint, type Journal, saving } from '../search/journal.ts'
 import type { JournalStates, JournalStore } from '../search/state-blocks.ts'
 
+/** Settings with which states in a journal are known by their halves, however few and narrow they are. */
+export const byHalves = { halvesFrom: 2, wholeBytesMax: 0, halvesShare: Number.POSITIVE_INFINITY, windowStates: 1 } as const
+
 /** Keeps a search as a file would: what has to become text is text. */
 export class KeptSearch extends HeldStates implements Journal {
   #checkpoint: string | null = null

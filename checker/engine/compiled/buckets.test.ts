@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { seeded } from '../../../core/random.ts'
 import { setForTest } from '../../testing/settings.ts'
 import { StateLayout } from '../layout.ts'
-import { Buckets } from './buckets.ts'
+import { Buckets, wordBitsOf } from './buckets.ts'
 import { tuning } from './tuning.ts'
 
 type Enter = (place: number, second: number, third: number, fourth: number, isKept: number) => number
@@ -27,18 +27,18 @@ it.each([
   const random = seeded(words)
   const word = (slot: number): number => random(2 ** (bits[slot] as number))
   const buckets = new Buckets(layout, () => {}, null)
-  buckets.begin(1000)
+  buckets.begin(10_000, wordBitsOf(layout))
   const states = new Map<string, readonly number[]>()
   const parts = new Set<number>()
   for (let round = 0; round < 20; round++) {
     // So many have the same hash that some find no room.
     const common = random(2 ** 32)
-    for (let i = 0; i < 1500; i++) {
+    for (let i = 0; i < 10_000; i++) {
       const state = [i < 500 ? common : random(2 ** 32), ...bits.slice(1).map((_, slot) => word(slot + 1))]
       if (enter(buckets, state, true) !== states.has(state.join())) throw new Error(`${state.join()} is told wrongly`)
       states.set(state.join(), state)
     }
-    buckets.makeRoom(states.size + 1500)
+    buckets.makeRoom(states.size + 10_000)
     parts.add(buckets.parts)
   }
   expect(parts.size).toBeGreaterThan(2)

@@ -1,6 +1,6 @@
 /**
  * What tells which states are known, where the states themselves are kept elsewhere: an entry of 3 to 16 bytes for each, in buckets
- * (`assembly/visited.ts`). WebAssembly addresses 4 GB at most, so a large search has several memories with a part of the buckets each.
+ * (`assembly/visited.ts`). WebAssembly addresses 4 GB at most, so there are several memories with a part of the buckets each.
  */
 import { clamp } from '../../../core/collections.ts'
 import type { StateLayout } from '../layout.ts'
@@ -17,6 +17,8 @@ const page = 2 ** 16
 const entryBits = { most: 128, least: 24, distance: 6 }
 /** With more buckets than are needed, so that they do not have to grow too often, but not with many more bytes a state. */
 const growth = { least: 1.2, most: 2, bytesPerState: 5.5 }
+/** These grow side by side. Later ones are added whole, which by then is little more than is needed. */
+const partsMin = 8
 /** No search can have more states, as parents are numbers with a sign. */
 export const statesMax: number = 2 ** 31 - 1
 
@@ -24,10 +26,10 @@ export class Buckets {
   /** The functions of all memories, for `assembly/parts.ts`. */
   readonly table: FunctionTable
   readonly #module: object
-  readonly #bits: readonly number[]
   readonly #reserve: (bytes: number) => void
   readonly #memories: Memory[]
   readonly #parts: VisitedExports[] = []
+  #bits: readonly number[] = []
   #bytes: number
   #room = 0
 
@@ -36,7 +38,6 @@ export class Buckets {
     const { Table } = webAssembly as NonNullable<typeof webAssembly>
     this.table = new Table({ element: 'anyfunc', initial: 1 })
     this.#module = moduleFor(layout.words, 'visited') as object
-    this.#bits = bitsOf(layout)
     this.#reserve = reserve
     this.#memories = before === null ? [] : before.#memories
     this.#bytes = before === null ? 0 : before.#bytes
@@ -44,7 +45,7 @@ export class Buckets {
 
   /** Whether states with this layout can be told by so few bytes. */
   static fit(layout: StateLayout): boolean {
-    return sum(bitsOf(layout)) + 32 + entryBits.distance <= entryBits.most
+    return sum(wordBitsOf(layout)) + 32 + entryBits.distance <= entryBits.most
   }
 
   get bytes(): number {
@@ -56,9 +57,9 @@ export class Buckets {
     return this.#parts.length
   }
 
-  /** Forgets all states, and makes room for more than so many. */
-  begin(states: number): void {
-    this.#extend(states)
+  /** Forgets all states, and makes room for more than so many, with these bits (`wordBitsOf`). */
+  begin(states: number, bits: readonly number[]): void {
+    this.#extend(states, bits)
     for (const part of this.#parts) part.empty()
   }
 
@@ -68,29 +69,30 @@ export class Buckets {
     if (!isCrowded && states <= this.#room) return
     const before = [...this.#parts]
     for (const part of before) part.remember()
-    this.#extend(isCrowded ? growth.least * Math.max(states, this.#room) : states)
+    this.#extend(isCrowded ? growth.least * Math.max(states, this.#room) : states, this.#bits)
     for (const part of this.#parts.slice(before.length)) part.empty()
     for (const [number, part] of [...before.entries()].reverse()) part.move(number)
   }
 
-  #extend(states: number): void {
-    const enough = bucketsFor(states, this.#bits)
-    const wanted = clamp((growth.bytesPerState * states) / bucketBytes, growth.least * enough, growth.most * enough)
-    const parts = Math.ceil(wanted / tuning.partBuckets)
-    const each = parts === 1 ? Math.ceil(wanted) : tuning.partBuckets
+  #extend(states: number, bits: readonly number[]): void {
+    const wanted = bytesFor(states, bits) / bucketBytes
+    const parts = Math.max(partsMin, Math.ceil(wanted / tuning.partBuckets))
+    const each = Math.min(Math.ceil(wanted / partsMin), tuning.partBuckets)
     const buckets = parts * each
     this.#reserve(states > statesMax ? Number.POSITIVE_INFINITY : bucketBytes * buckets - this.#bytes)
+    this.#parts.splice(parts)
     while (this.#parts.length < parts) this.#add()
+    this.#bits = bits
     this.#bytes = bucketBytes * buckets
-    const entries = entriesIn(this.#bits, buckets)
+    const entries = entriesIn(bits, buckets)
     this.#room = loadMax(entries) * entries * buckets
-    const [second = 0, third = 0] = this.#bits
+    const [second = 0, third = 0] = bits
     const shift = Math.floor(Math.log2(buckets))
     for (const part of this.#parts) {
       part.partCount.value = parts
       part.bucketCount.value = each
       part.bucketEntries.value = entries
-      part.entryBytes.value = entryBytes(this.#bits, buckets)
+      part.entryBytes.value = entryBytes(bits, buckets)
       part.placeShift.value = shift
       part.secondAt.value = entryBits.distance + 32 - shift
       part.thirdAt.value = part.secondAt.value + second
@@ -107,15 +109,21 @@ export class Buckets {
     this.#memories[number] ??= new Memory({ initial: pages, maximum: pages, shared: false })
     const part = instantiateVisited(this.#module, this.#memories[number], this.table)
     part.spilled.value = spilled
-    this.table.grow(2 * (number + 1) - this.table.length)
+    this.table.grow(Math.max(0, 2 * (number + 1) - this.table.length))
     this.table.set(2 * number, part.enter)
     this.table.set(2 * number + 1, part.fetchPlace)
     this.#parts.push(part)
   }
 }
 
+/** What buckets take when they have just made room for so many states. */
+export function bytesFor(states: number, bits: readonly number[]): number {
+  const enough = bucketBytes * bucketsFor(states, bits)
+  return clamp(growth.bytesPerState * states, growth.least * enough, growth.most * enough)
+}
+
 /** The bits that are used of each word of a state but the first. */
-function bitsOf({ words, wordOf, shiftOf, maskOf }: StateLayout): readonly number[] {
+export function wordBitsOf({ words, wordOf, shiftOf, maskOf }: StateLayout): readonly number[] {
   const bits = new Array<number>(words).fill(0)
   for (const [slot, word] of wordOf.entries())
     bits[word] = Math.max(bits[word] as number, (shiftOf[slot] as number) + 32 - Math.clz32(maskOf[slot] as number))

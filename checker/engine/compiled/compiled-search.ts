@@ -25,6 +25,7 @@ export interface CompiledCheck extends StateCheck {
   /** Where the states are to stay instead of in memory, if they are. */
   readonly store?: StateStore
   /** Needs a store. */
+  readonly isOnDisk: boolean
   readonly orbits: KeptOrbits | null
   /** Is told the parents of new states, which are numbered from `first` on. */
   readonly discovered: (first: number, parents: Int32Array) => void
@@ -87,12 +88,12 @@ export class CompiledSearch {
 
   /** Has the states stay in the store from now on, if there is one for them. */
   #leave(options: Pick<KeptOptions, 'questions' | 'reserve'>): KeptStates | null {
-    const { store, space, orbits } = this.#check
+    const { store, isOnDisk, space, orbits } = this.#check
     if (store === undefined) return null
     const { familyOf } = space.machine.values
     const layout = orbits === null ? space.table.layout : new StateLayout({ familyOf, sizes: () => orbits.images.sizes() })
     store.flush()
-    return KeptStates.of(layout.tight(), { ...options, store, orbits })
+    return KeptStates.of(layout.tight(), { ...options, store, isOnDisk, orbits })
   }
 
   /**

@@ -1,7 +1,6 @@
 /** The tables by which the compiled loop finds the form of an orbit (`assembly/forms.ts`). A row is filled when the loop first asks for it. */
 import type { StateLayout } from '../layout.ts'
 import type { Images } from '../symmetry/images.ts'
-import { roundBytes } from './memory.ts'
 import type { KeptExports } from './module.ts'
 
 /** Slots with few values share a piece, as long as its rows stay in the processor's caches. */
@@ -31,7 +30,7 @@ export class ImageTables {
     this.#layout = layout
     this.#pieces = piecesOf(layout)
     this.#imageWords = layout.words > 2 ? 4 : 2
-    this.bytes = this.#pieces.reduce((sum, piece) => sum + this.#rowBytes(piece) + 4 * pieceWords, roundBytes)
+    this.bytes = this.#pieces.reduce((sum, piece) => sum + this.#rowBytes(piece) + 4 * pieceWords, 0)
   }
 
   /** `null` where slots have too many values for them. */
@@ -49,7 +48,7 @@ export class ImageTables {
       rows += this.#rowBytes(piece)
     }
     module.pieces.value = pieces
-    module.forms.value = pieces + 4 * pieceWords * this.#pieces.length
+    module.piecesEnd.value = pieces + 4 * pieceWords * this.#pieces.length
     module.imageCount.value = this.#images.count
   }
 

@@ -1,13 +1,14 @@
 /**
  * The states of a search that are kept elsewhere, such as on a disk. In memory are those that are expanded next, those that were found last, and for each of
- * all states what tells that it is known (`buckets.ts`). In a search by symmetry, that is the form of its orbit.
+ * all states what tells that it is known (`buckets.ts`, `halves.ts`). In a search by symmetry, that is the form of its orbit.
  */
 import type { StateLayout } from '../layout.ts'
 import { type States, StateTable } from '../state-table.ts'
 import type { Images } from '../symmetry/images.ts'
 import type { SymmetryCheck } from '../symmetry/symmetry-check.ts'
-import { Buckets } from './buckets.ts'
+import { Buckets, wordBitsOf } from './buckets.ts'
 import { copyStates, LoopStates } from './compiled-states.ts'
+import { Halves, type PairBits, pairWordBits } from './halves.ts'
 import { ImageTables } from './image-tables.ts'
 import { type CompiledMemory, type KeptPlaces, keptMemory } from './memory.ts'
 import { type EngineQuestions, instantiate, type KeptExports, type KeptQuestions, moduleFor, webAssembly } from './module.ts'
@@ -34,6 +35,8 @@ export interface KeptOrbits {
 
 export interface KeptOptions {
   readonly store: StateStore
+  /** Only then is it worth the time to know states by their halves. */
+  readonly isOnDisk: boolean
   readonly orbits: KeptOrbits | null
   readonly questions: EngineQuestions
   readonly reserve: (bytes: number) => void
@@ -52,6 +55,7 @@ export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
   readonly sleepBytesMax: number = Number.POSITIVE_INFINITY
   readonly #options: KeptOptions
   readonly #buckets: Buckets
+  readonly #halves: Halves
   #reach = nothing
   /** The first of those that were found last. */
   #first = 0
@@ -68,12 +72,14 @@ export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
     super(layout, memory, module)
     this.#options = options
     this.#buckets = buckets
+    this.#halves = new Halves(layout, memory, module, (from, count) => this.#read(from, count))
     module.scratch.value = memory.places.round
+    module.keys.value = memory.places.keys
     module.size.value = options.store.size
     module.beyond.value = options.orbits?.check ? memory.places.beyond : 0
     module.beyondEnd.value = memory.places.images
     this.#place()
-    this.#enter()
+    this.#enter(this.#areHalvesDue ? this.#halves.choose(this.size) : null)
   }
 
   /** `null` where states with this layout cannot be told by so few bytes, or have too many images. */
@@ -98,7 +104,11 @@ export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
   }
 
   get bytes(): number {
-    return this.#buckets.bytes + this.sleepBytes
+    return this.#buckets.bytes + this.#halves.bytes + this.sleepBytes
+  }
+
+  get #areHalvesDue(): boolean {
+    return this.#options.isOnDisk && this.#halves.isDue(this.size)
   }
 
   get anyState(): number {
@@ -166,6 +176,10 @@ export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
     if (this.size - this.#first >= tuning.windowStates) {
       this.#options.store.flush()
       this.#place()
+      if (this.#areHalvesDue) {
+        const bits = this.#halves.choose(this.size)
+        if (bits !== null || this.#halves.isUsed) this.#enter(bits)
+      }
     }
     this.#buckets.makeRoom(this.size + this.memory.places.foundMax)
     this.module.partCount.value = this.#buckets.parts
@@ -177,15 +191,10 @@ export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
   }
 
   override reach(from: number, to: number): number {
-    const { store } = this.#options
-    const { places, words } = this.memory
+    const { places } = this.memory
     if (from < this.#reach.from || from >= this.#reach.to) {
       if (from >= this.#first) this.#reach = { from: this.#first, to: Number.POSITIVE_INFINITY, address: places.found }
-      else {
-        const count = Math.min(tuning.windowStates, to - from, this.#first - from)
-        const window = words.subarray(places.states >>> 2, (places.states >>> 2) + count * this.layout.words)
-        this.#reach = { from, to: from + store.read(from, this.layout, window), address: places.states }
-      }
+      else this.#reach = { from, to: from + this.#read(from, Math.min(to, this.#first) - from), address: places.states }
       this.module.states.value = this.#baseOf(this.#reach)
     }
     return Math.min(to, this.#reach.to)
@@ -227,15 +236,23 @@ export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
     this.#reach = nothing
   }
 
-  /** Makes all states known. */
-  #enter(): void {
-    const { module, memory, layout } = this
-    const { places, words } = memory
-    this.#buckets.begin(this.size + places.foundMax)
+  /** Reads at most so many states to where those are that are expanded next. Returns how many. */
+  #read(from: number, count: number): number {
+    const at = this.memory.places.states >>> 2
+    const window = this.memory.words.subarray(at, at + Math.min(tuning.windowStates, count) * this.layout.words)
+    return this.#options.store.read(from, this.layout, window)
+  }
+
+  /** Makes all states known. Where there is no memory for that, they stay known as they were. */
+  #enter(bits: PairBits): void {
+    const { module, size } = this
+    const { places } = this.memory
+    this.#buckets.begin(size + places.foundMax, bits === null ? wordBitsOf(this.layout) : pairWordBits(bits))
+    this.#halves.use(bits)
     module.partCount.value = this.#buckets.parts
-    const window = words.subarray(places.states >>> 2, places.found >>> 2)
-    for (let done = 0; done < this.size; ) {
-      const some = this.#options.store.read(done, layout, window.subarray(0, (this.size - done) * layout.words))
+    module.represented.value = 0
+    for (let done = 0; done < size; ) {
+      const some = this.#read(done, size - done)
       module.enterAll(places.states, some)
       done += some
     }

@@ -36,6 +36,9 @@ export interface KeptPlaces extends Places {
   /** Of a search by symmetry: the successors of a round that the boundary has cut off, and the tables of `image-tables.ts`. */
   readonly beyond: number
   readonly images: number
+  /** What the successors of a round are known by (`assembly/keys.ts`), and the halves of states (`halves.ts`). */
+  readonly keys: number
+  readonly halves: number
 }
 
 export const roundBytes: number = 2 ** 19
@@ -166,10 +169,12 @@ export function keptMemory(api: WebAssemblyApi, wordsPerState: number, imageByte
     const foundMax = tuning.windowStates + moreStates
     const beyond = found + foundMax * bytesPerState
     const images = beyond + roundBytes
-    const known = images + imageBytes
-    // A third of the rest is for what is known of the model, and the others for sleep sets.
-    const sleep = known + Math.floor((bytes - known) / 24) * 8
-    return { round, states, found, foundMax, beyond, images, known, knownEnd: sleep, sleep, sleepEnd: bytes }
+    const keys = images + imageBytes
+    const halves = keys + roundBytes
+    const third = Math.floor((bytes - halves) / 24) * 8
+    const known = halves + third
+    const sleep = known + third
+    return { round, states, found, foundMax, beyond, images, keys, halves, known, knownEnd: sleep, sleep, sleepEnd: bytes }
   }
   return new CompiledMemory(api, { sizes: [tuning.memory.at(-1) as number], placesIn, isShared: false })
 }

@@ -97,11 +97,15 @@ export interface Exports extends IndexWork {
 /** What the module for states that are kept elsewhere has besides. */
 export interface KeptExports extends Exports {
   enterAll(from: Address, count: number): void
+  halveAll(from: Address, count: number): void
 
   readonly found: Variable
   readonly partCount: Variable
+  readonly keys: Variable
+  readonly halves: Variable
+  readonly pairShift: Variable
   readonly pieces: Variable
-  readonly forms: Variable
+  readonly piecesEnd: Variable
   readonly imageCount: Variable
   readonly represented: Variable
   readonly beyond: Variable

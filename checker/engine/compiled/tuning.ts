@@ -18,6 +18,9 @@ export const tuning: {
   memory: readonly number[]
   windowStates: number
   partBuckets: number
+  halvesFrom: number
+  wholeBytesMax: number
+  halvesShare: number
 } = {
   /** With how many states the loop takes over: in a smaller search, it would not make up for its start. */
   from: 20_000,
@@ -48,4 +51,8 @@ export const tuning: {
   windowStates: 2 ** 17,
   /** What knows those states has memories of so many buckets, of 64 bytes each. */
   partBuckets: 2 ** 21,
+  /** So many of those states may be known by their halves, if each takes more bytes than these whole, and then less than this share of them. */
+  halvesFrom: 2 ** 20,
+  wholeBytesMax: 8,
+  halvesShare: 0.9,
 }

@@ -2,11 +2,13 @@
  * Several threads at the index. A candidate that is not among the states claims an entry, which then tells where the candidate is. Of those that are the
  * same state, the first in the order of the search keeps it, whichever came first in time. So the same ones are new as with one thread.
  */
+
+import { after } from './hashes'
 import { ENTRY, HASH, HELD, PARENT } from './heads'
 import { indexState } from './indexing'
 import { fourthOf, isAt, STATE, thirdOf } from './packed'
 import { candidateOf } from './places'
-import { after, claimCount, entryCount, index, numberAt, states, tagOf } from './states'
+import { claimCount, entryCount, index, numberAt, states, tagOf } from './states'
 
 /** What `claim` gives for a candidate that is not new, and for one that has taken the entry from no other. */
 export const KNOWN: usize = 0

@@ -8,8 +8,7 @@ import { askImages } from './questions'
 /** Of a piece: its word, shift and mask, its rows, and the row for the state at hand. 0: the search is not by symmetry. */
 export let pieces: usize = 0
 const PIECE: usize = 20
-/** Where the pieces end, and where there is room for the form of each candidate of a round. */
-export let forms: usize = 0
+export let piecesEnd: usize = 0
 export let imageCount: u32 = 0
 /** The first image is the state itself. In its place, a row has whether it is known. */
 const IMAGE: usize = WORDS > 2 ? 16 : 8
@@ -35,7 +34,7 @@ export function isBySymmetry(): bool {
 /** Writes the form of the state at an address. Returns how many states its orbit has. */
 export function writeForm(state: usize, to: usize): u32 {
   const first = pieces
-  const last = forms
+  const last = piecesEnd
   const rowBytes = <usize>imageCount * IMAGE
   for (let piece = first; piece < last; piece += PIECE) {
     const value = (load<u32>(state + load<usize>(piece)) >>> load<u32>(piece, 4)) & load<u32>(piece, 8)

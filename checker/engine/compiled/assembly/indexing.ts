@@ -2,9 +2,11 @@
  * Makes the index anew. Several threads do it batch by batch: they sort the states of a batch by the ranges of the index in which their searches begin,
  * and then each range is filled by one thread. So no state is hashed twice, and no entry is shared among cores.
  */
+
+import { after, hashAt, homeOf } from './hashes'
 import { STATE } from './packed'
 import { scratch } from './places'
-import { after, entryCount, hashAt, homeOf, index, keepLoads, numberAt, size, states, tagOf } from './states'
+import { entryCount, index, keepLoads, numberAt, size, states, tagOf } from './states'
 
 /** How many entries are fetched together, since filling one has to wait for it. */
 const PREFETCHED: u32 = 64

@@ -6,8 +6,10 @@
  */
 
 import { count } from './counts'
-import { forms, hasRoomBeyond, isBySymmetry, noteBeyond } from './forms'
+import { hasRoomBeyond, noteBeyond } from './forms'
+import { mixed } from './hashes'
 import { CANDIDATE, EARLIER, ENTRY, Expansion, HASH, headAt, PARENT, TAKEN } from './heads'
+import { KEY, keys, noteKeys } from './keys'
 import { applied, find, findParts, hasBlank, published } from './maps'
 import { fourthOf, STATE, thirdOf, writeState } from './packed'
 import {
@@ -33,10 +35,10 @@ import {
 } from './places'
 import { askArguments, askInside, askMayEnd, askOperation, askSuccessors, askVerdict } from './questions'
 import { ASLEEP, asleep, commutingSets, noteSleep, sleepAt, sleepFrom, stamps } from './sleep'
-import { entryCount, fetch, found, index, mixed, noteForm, put, putOrbit, size, states } from './states'
+import { entryCount, fetch, index, keepLoads, put, putKept, size, states } from './states'
 
 export * from './counts'
-export { beyond, beyondEnd, forms, imageCount, pieces } from './forms'
+export { beyond, beyondEnd, imageCount, pieces, piecesEnd } from './forms'
 export { CANDIDATE, HEAD } from './heads'
 export { indexStates } from './indexing'
 export * from './places'
@@ -223,9 +225,8 @@ export function expandInto(from: u32, to: u32, first: Expansion, firstCandidate:
             continue
           }
         }
-        const hash = mixed(n0, n1, n2, n3)
         writeState(candidate, n0, n1, n2, n3)
-        store<u32>(candidate, hash, HASH)
+        if (!KEPT) store<u32>(candidate, mixed(n0, n1, n2, n3), HASH)
         if (SHARED) store<u32>(candidate, id, PARENT)
         if (hasSets) {
           store<u32>(candidate, outcome, TAKEN)
@@ -266,22 +267,22 @@ function crowded(expanded: u32): u32 {
  */
 export function settle(from: u32, expanded: u32, sizeMax: u32): u32 {
   const before = size
-  const all = KEPT ? found : states
+  const all = states
   const table = index
   const entries = entryCount
   const end = headAt(heads, expanded - 1).candidatesEnd
-  // How far behind each candidate its form is.
-  const toForm = isBySymmetry() ? forms - candidates : 0
-  if (toForm !== 0) for (let at = candidates; at < end; at += CANDIDATE) noteForm(at, at + toForm)
-  fetch(candidates + toForm, end + toForm)
+  if (KEPT) keepLoads(noteKeys(candidates, <u32>((end - candidates) / CANDIDATE), CANDIDATE))
+  else fetch(candidates, end)
+  let key = keys
   for (let i: u32 = 0; i < expanded; i++) {
     const head = headAt(heads, i)
     let isFound = false
     for (let candidate = head.candidates, last = head.candidatesEnd; candidate < last; candidate += CANDIDATE) {
       const id = size
-      const hash = load<u32>(candidate, HASH)
-      const first = KEPT ? 0 : load<u32>(candidate, ENTRY)
-      const number = toForm !== 0 ? putOrbit(candidate, candidate + toForm) : put(candidate, hash, first, all, table, entries)
+      const number = KEPT
+        ? putKept(candidate, key)
+        : put(candidate, load<u32>(candidate, HASH), load<u32>(candidate, ENTRY), all, table, entries)
+      key += KEY
       if (number < id) continue
       store<u32>(parents + 4 * <usize>(id - before), from + i)
       if (isFinding(candidate, id)) isFound = true

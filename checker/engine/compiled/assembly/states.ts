@@ -1,15 +1,18 @@
 /**
  * The states by number, and an index by hash. The upper bits of a hash tell the place of its entry. An entry is a number plus 1, and above it the lower bits
  * of the hash. Where states are kept elsewhere (`KEPT`), there are only those that are expanded next and those that were found last, and `visited.ts`
- * knows the others; in a search by symmetry, it knows their forms.
+ * knows the others, by their keys (`keys.ts`).
  */
 
-import { forms, isBySymmetry, writeForm } from './forms'
+import { isBySymmetry } from './forms'
+import { after, hashAt, homeOf } from './hashes'
 import { CANDIDATE, ENTRY, HASH } from './heads'
+import { enterKey, isKnown, KEY, keys, noteKeys, orbitOf } from './keys'
 import { fourthOf, isAt, STATE, thirdOf, writeState } from './packed'
-import { enterPart, fetchPart, spread } from './parts'
 import { candidateOf } from './places'
 
+export { halves, pairShift } from './halves'
+export { halveAll, keys } from './keys'
 export { partCount } from './parts'
 
 export let states: usize = 0
@@ -30,31 +33,6 @@ export function keepLoads(touched: u32): void {
   fetched = touched
 }
 
-export function mixed(a: u32, b: u32, c: u32, d: u32): u32 {
-  let hash = a * 0x9e3779b1
-  hash ^= hash >>> 15
-  hash = (hash + b) * 0x85ebca6b
-  hash ^= hash >>> 13
-  if (WORDS > 2) {
-    hash = (hash + c) * 0x9e3779b1
-    hash ^= hash >>> 15
-  }
-  if (WORDS > 3) {
-    hash = (hash + d) * 0x85ebca6b
-    hash ^= hash >>> 13
-  }
-  hash *= 0xc2b2ae35
-  return hash ^ (hash >>> 16)
-}
-
-export function homeOf(hash: u32, entries: u32): u32 {
-  return <u32>((<u64>hash * <u64>entries) >>> 32)
-}
-
-export function after(at: u32, entries: u32): u32 {
-  return at + 1 === entries ? 0 : at + 1
-}
-
 /** An entry without its number. What is left of any other entry when this is taken from it is too large to be one. */
 export function tagOf(hash: u32, entries: u32): u32 {
   return hash << (32 - clz(SHARED ? entries + claimCount : entries))
@@ -71,11 +49,6 @@ export function numberAt(place: usize): u32 {
  */
 export function fetch(from: usize, to: usize): void {
   let touched: u32 = 0
-  if (KEPT) {
-    for (let candidate = from; candidate < to; candidate += CANDIDATE) touched ^= fetchPart(spread(load<u32>(candidate, HASH)))
-    fetched = touched
-    return
-  }
   const table = index
   const all = states
   const entries = entryCount
@@ -123,8 +96,7 @@ function numberIn(state: usize, hash: u32): i32 {
 }
 
 /**
- * The number of the state at an address, which has this hash. It is new if `size` has grown; there must be room for it. Where states are kept
- * elsewhere, this is the number of a new state only: of any other, it is known that it is there, but not where.
+ * The number of the state at an address, which has this hash. It is new if `size` has grown; there must be room for it.
  *
  * It runs for every candidate. So it searches by itself instead of by `numberIn`, in copies of the variables that say where things are.
  * @param first the entry from which it is looked for
@@ -134,67 +106,42 @@ export function put(state: usize, hash: u32, first: u32, all: usize, table: usiz
   const w1 = load<u32>(state, 4)
   const w2 = thirdOf(state)
   const w3 = fourthOf(state)
-  if (KEPT) {
-    if (enterPart(spread(hash), w1, w2, w3, true)) return 0
-  } else {
-    const tag = tagOf(hash, entries)
-    let at = first
-    while (true) {
-      const entry = load<u32>(table + 4 * at)
-      if (entry === 0) break
-      const id = (entry ^ tag) - 1
-      if (id < entries && isAt(all + <usize>id * STATE, w0, w1, w2, w3)) return id
-      at = after(at, entries)
-    }
-    store<u32>(table + 4 * at, tag | (size + 1))
+  const tag = tagOf(hash, entries)
+  let at = first
+  while (true) {
+    const entry = load<u32>(table + 4 * at)
+    if (entry === 0) break
+    const id = (entry ^ tag) - 1
+    if (id < entries && isAt(all + <usize>id * STATE, w0, w1, w2, w3)) return id
+    at = after(at, entries)
   }
+  store<u32>(table + 4 * at, tag | (size + 1))
   const id = size++
   writeState(all + <usize>id * STATE, w0, w1, w2, w3)
   return id
 }
 
-export function hashAt(state: usize): u32 {
-  return mixed(load<u32>(state), load<u32>(state, 4), thirdOf(state), fourthOf(state))
-}
-
-/** Writes the form of a state, and behind it its hash and the size of its orbit. */
-export function noteForm(state: usize, form: usize): void {
-  store<u32>(form, writeForm(state, form), STATE + 4)
-  store<u32>(form, hashAt(form), STATE)
-}
-
-/** As `put`, for the first state of each orbit. */
-export function putOrbit(state: usize, form: usize): u32 {
-  if (isEntered(form, load<u32>(form, STATE), true)) return 0
-  represented += load<u32>(form, STATE + 4)
+/** As `put`, where states are kept elsewhere. This is the number of a new state only: of any other, it is known that it is there, but not where. */
+export function putKept(state: usize, key: usize): u32 {
+  if (!KEPT || enterKey(key, true)) return 0
+  if (isBySymmetry()) represented += orbitOf(key)
   writeState(found + <usize>size * STATE, load<u32>(state), load<u32>(state, 4), thirdOf(state), fourthOf(state))
   return size++
 }
 
-/** The address of what a state is known by, until the next call: the state, or its form. */
-function keyOf(state: usize): usize {
-  if (!isBySymmetry()) return state
-  noteForm(state, forms)
-  return forms
-}
-
 export function add(state: usize): u32 {
-  if (isBySymmetry()) return putOrbit(state, keyOf(state))
+  if (KEPT) {
+    noteKeys(state, 1, STATE)
+    return putKept(state, keys)
+  }
   const hash = hashAt(state)
-  return put(state, hash, homeOf(hash, entryCount), KEPT ? found : states, index, entryCount)
-}
-
-/** Whether a state that is kept elsewhere is known, which it is from now on if `isKept`. */
-function isEntered(state: usize, hash: u32, isKept: bool): bool {
-  return enterPart(spread(hash), load<u32>(state, 4), thirdOf(state), fourthOf(state), isKept)
+  return put(state, hash, homeOf(hash, entryCount), states, index, entryCount)
 }
 
 /** The number of the state at an address, or -1. Where states are kept elsewhere, 0 stands for all that are known. */
 export function numberOf(state: usize): i32 {
-  const key = keyOf(state)
-  const hash = hashAt(key)
-  if (KEPT) return isEntered(key, hash, false) ? 0 : -1
-  return numberIn(state, hash)
+  if (KEPT) return isKnown(state) ? 0 : -1
+  return numberIn(state, hashAt(state))
 }
 
 /** Faster than the same in JavaScript, where threads share the memory. */
@@ -203,20 +150,16 @@ export function move(to: usize, from: usize, bytes: usize): void {
 }
 
 /** Makes some states known, which are kept elsewhere. */
-export function enterAll(from: usize, count: u32): u32 {
-  let touched: u32 = 0
-  if (!KEPT) return touched
-  const end = from + <usize>count * STATE
-  for (let some = from; some < end; ) {
-    const next = min(end, some + 64 * STATE)
-    for (let at = some; at < next; at += STATE) touched ^= fetchPart(spread(hashAt(keyOf(at))))
-    for (; some < next; some += STATE) {
-      const key = keyOf(some)
-      isEntered(key, hashAt(key), true)
-      if (isBySymmetry()) represented += load<u32>(key, STATE + 4)
+export function enterAll(from: usize, count: u32): void {
+  if (!KEPT) return
+  for (let done: u32 = 0; done < count; done += 256) {
+    const some = min(256, count - done)
+    fetched = noteKeys(from + <usize>done * STATE, some, STATE)
+    for (let key = keys, end = keys + <usize>some * KEY; key < end; key += KEY) {
+      enterKey(key, true)
+      if (isBySymmetry()) represented += orbitOf(key)
     }
   }
-  return touched
 }
 
 export function setStates(all: usize, table: usize, entries: u32, claims: u32): void {

@@ -1,0 +1,99 @@
+/**
+ * Wide states that are kept elsewhere may be known by their halves: each distinct half has a number, and `visited.ts` knows the pair of numbers as if it
+ * were a narrow state. The host chooses the halves, and makes room (`../halves.ts`).
+ */
+import { after, homeOf, mixed } from './hashes'
+import { fourthOf, isAt, STATE, thirdOf, writeState } from './packed'
+
+/** What has been seen of the first or the second half of states. */
+class Half {
+  /** Its bits in each word. */
+  first: u32 = 0
+  second: u32 = 0
+  third: u32 = 0
+  fourth: u32 = 0
+  count: u32 = 0
+  /** Of the index, whose entries are as in `states.ts`. */
+  entries: u32 = 0
+  index: usize = 0
+  /** By number, each as a state in which the other half is 0. */
+  values: usize = 0
+}
+
+const HALF: usize = offsetof<Half>()
+
+/** Where the two are. */
+export let halves: usize = 0
+/** How many bits the number of the first half has in a pair. 0: states are known whole. */
+export let pairShift: u32 = 0
+
+export function isByHalves(): bool {
+  return pairShift !== 0
+}
+
+function halfAt(which: usize): Half {
+  return changetype<Half>(halves + which * HALF)
+}
+
+function hashOf(half: Half, state: usize): u32 {
+  return mixed(load<u32>(state) & half.first, load<u32>(state, 4) & half.second, thirdOf(state) & half.third, fourthOf(state) & half.fourth)
+}
+
+/** The number of a half of the state at an address; -1 if it has none, and is not to be kept. */
+function numberOf(half: Half, state: usize, isKept: bool): i32 {
+  const a = load<u32>(state) & half.first
+  const b = load<u32>(state, 4) & half.second
+  const c = thirdOf(state) & half.third
+  const d = fourthOf(state) & half.fourth
+  const hash = mixed(a, b, c, d)
+  const entries = half.entries
+  const tag = hash << (32 - clz(entries))
+  let at = homeOf(hash, entries)
+  for (; load<u32>(half.index + 4 * at) !== 0; at = after(at, entries)) {
+    const number = (load<u32>(half.index + 4 * at) ^ tag) - 1
+    if (number < entries && isAt(half.values + <usize>number * STATE, a, b, c, d)) return number
+  }
+  if (!isKept) return -1
+  const added = half.count++
+  store<u32>(half.index + 4 * at, tag | (added + 1))
+  writeState(half.values + <usize>added * STATE, a, b, c, d)
+  if (4 * half.count > 3 * entries) indexAnew(half)
+  return added
+}
+
+/** With two entries for each half. */
+function indexAnew(half: Half): void {
+  const entries = 2 * half.count
+  half.entries = entries
+  memory.fill(half.index, 0, 4 * <usize>entries)
+  for (let number: u32 = 0; number < half.count; number++) {
+    const hash = hashOf(half, half.values + <usize>number * STATE)
+    let at = homeOf(hash, entries)
+    while (load<u32>(half.index + 4 * at) !== 0) at = after(at, entries)
+    store<u32>(half.index + 4 * at, (hash << (32 - clz(entries))) | (number + 1))
+  }
+}
+
+/** The numbers of both halves side by side; negative if one has none. */
+export function pairOf(state: usize, isKept: bool): i64 {
+  return <i64>numberOf(halfAt(0), state, isKept) | ((<i64>numberOf(halfAt(1), state, isKept)) << (<i64>pairShift))
+}
+
+/** Reads what that will need first. */
+export function fetchEntries(state: usize): u32 {
+  return homeEntry(halfAt(0), state) ^ homeEntry(halfAt(1), state)
+}
+
+/** And what it will most likely need then. */
+export function fetchValues(state: usize): u32 {
+  return homeValue(halfAt(0), state) ^ homeValue(halfAt(1), state)
+}
+
+function homeEntry(half: Half, state: usize): u32 {
+  return load<u32>(half.index + 4 * homeOf(hashOf(half, state), half.entries))
+}
+
+function homeValue(half: Half, state: usize): u32 {
+  const number = homeEntry(half, state) & (u32.MAX_VALUE >>> clz(half.entries))
+  return load<u32>(half.values + <usize>number * STATE - STATE)
+}
