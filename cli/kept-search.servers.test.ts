@@ -7,6 +7,7 @@ import { setTimeout } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import type { CheckResult } from '../checker/index.ts'
+import { seeded } from '../core/random.ts'
 import { binary, root, shell, start, startInTurn } from './testing/process.ts'
 
 let folder: string
@@ -33,18 +34,21 @@ Short == Len(q) <= 15
 })
 afterAll(() => rmSync(folder, { recursive: true }))
 
-/** Runs a check, and kills it when it has saved so many levels. */
+const random = seeded(1)
+
+/** Runs a check, and kills it at some moment after it has saved so many levels. */
 async function killed(levels: number, argv: readonly string[]): Promise<void> {
   const child = spawn(process.execPath, [join(folder, 'eager.mjs'), 'check', ...argv], { cwd: folder, stdio: 'ignore' })
   const ended = new Promise((resolve) => child.on('close', resolve))
   const summary = join(folder, 'kept/search.json')
   const saved = (): string => (existsSync(summary) ? readFileSync(summary, 'utf8') : '')
-  for (let left = levels, last = saved(); left > 0; ) {
+  for (let left = levels, last = saved(); left > 0 && child.exitCode === null; ) {
     await setTimeout(1)
     if (saved() === last) continue
     last = saved()
     left--
   }
+  await setTimeout(random(60))
   child.kill('SIGKILL')
   await ended
 }

@@ -1,6 +1,7 @@
 /** Searches that are ended and gone on with, as another process would from what the first has left. */
 import omit from 'lodash/omit.js'
 import { check } from '../check.ts'
+import type { tuning } from '../engine/compiled/tuning.ts'
 import type { Model } from '../language/model.ts'
 import type { CheckOptions, CheckResult } from '../result.ts'
 import { HeldStates } from '../search/held-states.ts'
@@ -8,7 +9,7 @@ import { type Checkpoint, type Journal, saving } from '../search/journal.ts'
 import type { JournalStates, JournalStore } from '../search/state-blocks.ts'
 
 /** Settings with which states in a journal are known by their halves, however few and narrow they are. */
-export const byHalves = { halvesFrom: 2, wholeBytesMax: 0, halvesShare: Number.POSITIVE_INFINITY, windowStates: 1 } as const
+export const byHalves: Partial<typeof tuning> = { halvesFrom: 2, wholeBytesMax: 0, halvesShare: Number.POSITIVE_INFINITY, windowStates: 1 }
 
 /** Keeps a search as a file would: what has to become text is text. */
 export class KeptSearch extends HeldStates implements Journal {
