@@ -62,8 +62,7 @@ async function work(names: readonly string[], { queue, histories, workers = usab
       async (job, token) => {
         if (job.data.build !== build)
           return { failed: `a worker runs another build of Counterpoint (${build}, not ${job.data.build}); install the same one` }
-        const isLastTry = job.stalledCounter >= triesMax - 1
-        const done = running.admits(isLastTry) ? await running.add(inThread(duty, job.data, stopping.signal), isLastTry) : null
+        const done = await running.begin(() => inThread(duty, job.data, stopping.signal), job.stalledCounter >= triesMax - 1)
         if (done === null) {
           await job.moveToWait(token)
           // Or this place would take the job again at once.
