@@ -23,7 +23,7 @@ export function* bfs(search: Search): SearchRun {
   const recorder = journal && new JournalRecorder(search, journal, parents)
   const pacer = new ProgressTimer()
   const growth = new GrowthWatch(space)
-  const probes = new Probes(space, limits.seconds)
+  const probes = new Probes(space, limits)
   let compiled = null as CompiledSearch | null
   let generated = saved?.generated ?? 0
   let terminal = saved?.terminal ?? 0

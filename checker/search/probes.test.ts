@@ -14,7 +14,7 @@ afterEach(() => {
 
 const always = { after: 0, share: 1e6 }
 
-const counters = (count: number, most: number, brokenAt = Number.POSITIVE_INFINITY): Model =>
+const counters = (count: number, most: number, inStep = (_sum: number) => {}, sumMax = Number.POSITIVE_INFINITY): Model =>
   defineModel({
     name: 'counters',
     about: 'Counters that go up',
@@ -24,12 +24,12 @@ const counters = (count: number, most: number, brokenAt = Number.POSITIVE_INFINI
         each: ids(count),
         when: (s, i) => s.counters[i] < most,
         then: (s, i) => {
-          if (s.counters.reduce((sum, one) => sum + one) === brokenAt) throw new Error('broken')
+          inStep(s.counters.reduce((sum, one) => sum + one))
           s.counters[i] += 1
         },
       }),
     }),
-    properties: (is) => ({ natural: is.always((s) => s.counters[0] >= 0) }),
+    properties: (is) => ({ small: is.always((s) => s.counters.reduce((sum, one) => sum + one) <= sumMax) }),
   })
 
 /** The distinct estimates of a search, in order. */
@@ -49,7 +49,19 @@ it('random paths foresee the states of a search within a factor of three', () =>
 it('they say nothing where they come to no end, or where the model throws beyond the limits of the search', () => {
   setForTest(probing, always)
   expect(estimates(counters(1, 10_000), { maxStates: 300 })).toEqual([null])
-  expect(estimates(counters(5, 6, 13), { maxDepth: 12 })).toEqual([null])
+  const broken = (sum: number): void => {
+    if (sum === 13) throw new Error('broken')
+  }
+  expect(estimates(counters(5, 6, broken), { maxStates: 2000 })).toEqual([null])
+})
+
+it('they go neither beyond a violation nor beyond the depth of the search', () => {
+  setForTest(probing, always)
+  const sums: number[] = []
+  const note = (sum: number): void => void sums.push(sum)
+  expect(estimates(counters(5, 6, note, 12), {}).length).toBeGreaterThan(1)
+  estimates(counters(5, 6, note), { maxDepth: 13 })
+  expect(Math.max(...sums)).toBe(12)
 })
 
 it('they change nothing of the result', () => {

@@ -3,11 +3,11 @@
  * 1975). The product of the numbers of successors along a path estimates how many paths there are. Many of them lead to the same state, so each number is
  * divided by how many ways lead into a state. For this level, that is its successors over its growth; from 1 at the start, it rises about evenly.
  */
-import { isUserError } from '../../core/errors.ts'
 import { canonicalKey } from '../../core/json.ts'
 import { type Random, seeded } from '../../core/random.ts'
 import type { Space } from '../engine/space.ts'
 import { type Simulation, type State, simulation } from '../simulation.ts'
+import type { SearchLimits } from './limits.ts'
 import { isEndInSight } from './outlook.ts'
 
 /** After how many seconds a search takes paths, and for how much of its time. Tests change these. */
@@ -18,6 +18,8 @@ const pathCount = 24
 const weightMin = 0.01
 /** Where it has not by so many times the depth of the search, no end is in sight. */
 const depthsMax = 4
+/** Nor where the text of a state is so many times as long as that of the first, and longer than this: values may double with each step. */
+const text = { timesMax: 8, short: 1000 }
 
 /** Pauses after each state that it expands. */
 type Estimating = Generator<void, number | null, void>
@@ -25,16 +27,15 @@ type Estimating = Generator<void, number | null, void>
 /** Takes paths while a search runs, a few steps at a time. They run the model apart from the engine, whose numbers and counts stay as they are. */
 export class Probes {
   readonly #space: Space
-  readonly #seconds: () => number
+  readonly #limits: SearchLimits
   #estimating: Estimating | null = null
   #depth = 0
   #spent = 0
   #total: number | null = null
 
-  /** @param seconds since the search began */
-  constructor(space: Space, seconds: () => number) {
+  constructor(space: Space, limits: SearchLimits) {
     this.#space = space
-    this.#seconds = seconds
+    this.#limits = limits
   }
 
   /**
@@ -42,7 +43,10 @@ export class Probes {
    * @param levels sizes of those of which all states are known
    */
   total(levels: readonly number[]): number | null {
-    for (let now = this.#seconds(); this.#spent < probing.share * (now - probing.after); ) {
+    const { seconds, maxDepth } = this.#limits
+    // A model need not work beyond the depth that it is checked to.
+    if (Number.isFinite(maxDepth)) return null
+    for (let now = seconds(); this.#spent < probing.share * (now - probing.after); ) {
       if (this.#estimating === null && levels.length > this.#depth && isEndInSight(levels)) {
         this.#depth = levels.length
         this.#estimating = this.#estimate([...levels])
@@ -54,8 +58,8 @@ export class Probes {
         break
       }
       if (step.done) [this.#total, this.#estimating] = [step.value, null]
-      this.#spent += this.#seconds() - now
-      now = this.#seconds()
+      this.#spent += seconds() - now
+      now = seconds()
     }
     return this.#total
   }
@@ -71,10 +75,9 @@ export class Probes {
     try {
       const each = yield* statesBeyond(simulation(machine.program), starts, last / before, levels.length - 1)
       return each === null ? null : known + last * each
-    } catch (error) {
-      // The search will report it, if it comes so far.
-      if (isUserError(error)) return null
-      throw error
+    } catch {
+      // The search will report what is wrong there, if it comes so far.
+      return null
     }
   }
 }
@@ -89,6 +92,7 @@ function* statesBeyond(model: Simulation, starts: readonly State[], growth: numb
     if (steps > depthsMax * depth) return null
     for (const path of paths) {
       path.step(random)
+      if (path.isOvergrown) return null
       yield
     }
     const sum = (): number => paths.reduce((sum, { weight }) => sum + weight, 0) / starts.length
@@ -103,14 +107,18 @@ function* statesBeyond(model: Simulation, starts: readonly State[], growth: numb
 class Path {
   /** How many states the latest one stands for. */
   weight = 1
+  isOvergrown = false
   readonly #model: Simulation
   readonly #seen: Set<string>
+  readonly #lengthMax: number
   #state: State
 
   constructor(model: Simulation, start: State) {
     this.#model = model
     this.#state = start
-    this.#seen = new Set([canonicalKey(start)])
+    const key = canonicalKey(start)
+    this.#seen = new Set([key])
+    this.#lengthMax = Math.max(text.short, text.timesMax * key.length)
   }
 
   /** To one of the successors that were not passed by before. */
@@ -120,8 +128,14 @@ class Path {
       const key = canonicalKey(after)
       if (!this.#seen.has(key) && this.#model.inside(after)) successors.push(after)
       this.#seen.add(key)
+      this.isOvergrown ||= key.length > this.#lengthMax
     }
     this.weight *= successors.length
-    if (successors.length > 0) this.#state = successors[random(successors.length)] as State
+    if (successors.length === 0) return
+    const next = successors[random(successors.length)] as State
+    const findings = [...this.#model.judgeStep(this.#state, next), ...this.#model.judge(next)]
+    // As the search does: actions may rely on the properties, even to end.
+    if (findings.some(({ kind }) => kind !== 'sometimes')) this.weight = 0
+    this.#state = next
   }
 }

@@ -1,0 +1,34 @@
+/** `npm run bench:estimates`: how often the range of states that progress shows has the final number in it, for the larger instances of all models. */
+import { explore } from '../checker/index.ts'
+import { probing } from '../checker/search/probes.ts'
+import { models } from '../models/index.ts'
+import { print } from './table.ts'
+
+const [smallest, largest] = [40_000, 5_000_000]
+
+// As if each search took hours: it tells of its progress as often as it can, and has the time for all random paths.
+let time = 0
+performance.now = () => (time += 100)
+Object.assign(probing, { after: 0, share: 1e6 })
+
+const tallies = [2, 5, 10, 25, 50].map((percent) => ({ percent, searches: 0, ranges: 0, right: 0 }))
+for (const model of models)
+  for (const { expect, distinct = 0, constants = {}, bugs = [] } of model.instances) {
+    if (expect !== 'holds' || distinct <= smallest || distinct > largest) continue
+    process.stderr.write(`${model.name}, ${distinct} states ...\n`)
+    const ahead = new Set(tallies)
+    for (const { distinct: found, expected } of explore(model, { constants, bugs, checkPurity: false, workers: 1 })) {
+      for (const tally of ahead) {
+        if (100 * found < tally.percent * distinct) break
+        ahead.delete(tally)
+        tally.searches++
+        if (expected) tally.ranges++
+        if (expected && expected.least <= distinct && distinct <= expected.most) tally.right++
+      }
+      if (ahead.size === 0) break
+    }
+  }
+print(
+  ['states found', 'searches', 'with a range', 'with the final number in it'],
+  tallies.map(({ percent, searches, ranges, right }) => [`${percent} %`, `${searches}`, `${ranges}`, `${right}`]),
+)
