@@ -87,7 +87,7 @@ function identityOf({ instance, loaded, request }: Searched): Kept['of'] {
 }
 
 /** The most bytes that states of three words take, where they stay on the disk, where they do not, and with their forms beside them. */
-const perState = { left: 20, inMemory: 32, withForms: 80, onDisk: 20 }
+const perState = { left: 22, inMemory: 32, withForms: 80, onDisk: 20 }
 
 /** How far memory and disk will reach at least, as far as one can tell before there is any state. */
 function roomText(path: string, { instance, request }: Searched): string {

@@ -17,7 +17,7 @@ const page = 2 ** 16
 const entryBits = { most: 128, least: 24, distance: 6 }
 /** With more buckets than are needed, so that they do not have to grow too often, but not with many more bytes a state. */
 const growth = { least: 1.2, most: 2, bytesPerState: 5.5 }
-/** These grow side by side. Later ones are added whole, which by then is little more than is needed. */
+/** So many memories grow side by side until they are full. Others are added at full size, which by then is at most an eighth too much. */
 const partsMin = 8
 /** No search can have more states, as parents are numbers with a sign. */
 export const statesMax: number = 2 ** 31 - 1

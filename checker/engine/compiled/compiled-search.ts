@@ -24,8 +24,8 @@ import { tuning } from './tuning.ts'
 export interface CompiledCheck extends StateCheck {
   /** Where the states are to stay instead of in memory, if they are. */
   readonly store?: StateStore
-  /** Needs a store. */
   readonly isOnDisk: boolean
+  /** Needs a store. */
   readonly orbits: KeptOrbits | null
   /** Is told the parents of new states, which are numbered from `first` on. */
   readonly discovered: (first: number, parents: Int32Array) => void

@@ -31,8 +31,7 @@ export class Halves {
   /** How many there can be of each. */
   readonly #countMax: number
   #bits: PairBits = null
-  /** With how many states they are tried next. */
-  #triedAt: number = tuning.halvesFrom
+  #isTried = false
 
   constructor(layout: StateLayout, memory: CompiledMemory<KeptPlaces>, module: KeptExports, read: Read) {
     this.#layout = layout
@@ -57,27 +56,37 @@ export class Halves {
     return this.#bits !== null
   }
 
+  /** Also where they are not used any more. */
   get bytes(): number {
-    return this.isUsed ? this.#bytesSeen() : 0
+    const { words } = this.#memory
+    const wordsOf = (record: number): number =>
+      this.#layout.words * (words[record + half.count] as number) + (words[record + half.entries] as number)
+    return this.#records.reduce((sum, record) => sum + 4 * wordsOf(record), 0)
   }
 
-  /** Whether it is time to `choose`. If not, there is room for the halves of as many states as may be found until these are written. */
+  /** Whether it is time to `review`: halves have yet to be tried, or might outgrow their bits before new states are written the next time. */
   isDue(states: number): boolean {
     const bits = this.#bits
-    if (bits === null) return states >= this.#triedAt
+    if (bits === null) return !this.#isTried && states >= tuning.halvesFrom
     return this.#rooms().some((room, which) => room > Math.min(this.#countMax, 2 ** (bits[which] as number)))
   }
 
-  /** How states are best known by now. They are known as before until `use` is called. */
-  choose(states: number): PairBits {
-    this.#triedAt = 4 * states
+  /**
+   * How states are best known by now; until `use` is called, they are known as before. To try halves, it reads all states, so none may be at hand to
+   * be expanded.
+   */
+  review(states: number): PairBits {
+    this.#isTried = true
     if (!this.isUsed) {
       if (bytesFor(states, wordBitsOf(this.#layout)) <= tuning.wholeBytesMax * states) return null
       this.#begin(this.#bestCut(states))
-      for (let done = 0; done < states && this.#pays(states); ) {
+      if (!this.#hasRoom()) return null
+      for (let done = 0; done < states; ) {
         const count = this.#read(done, states - done)
         this.#module.halveAll(this.#memory.places.states, count)
         done += count
+        // What a trial has touched stays in memory, so it ends as soon as the first states show that it fails.
+        if (!this.#pays(Math.max(done, tuning.halvesFrom))) return null
       }
     }
     return this.#pays(states) ? this.#bitsNeeded() : null
@@ -90,9 +99,12 @@ export class Halves {
   }
 
   #pays(states: number): boolean {
-    if (this.#rooms().some((room) => room > this.#countMax)) return false
-    const bytes = this.#bytesSeen() + bytesFor(states, pairWordBits(this.#bitsNeeded()))
-    return bytes < tuning.halvesShare * bytesFor(states, wordBitsOf(this.#layout))
+    const bytes = this.bytes + bytesFor(states, pairWordBits(this.#bitsNeeded()))
+    return this.#hasRoom() && bytes < tuning.halvesShare * bytesFor(states, wordBitsOf(this.#layout))
+  }
+
+  #hasRoom(): boolean {
+    return this.#rooms().every((room) => room <= this.#countMax)
   }
 
   /** And one to spare, since all states are read again when they are outgrown. */
@@ -105,13 +117,6 @@ export class Halves {
   #rooms(): number[] {
     const { words, places } = this.#memory
     return this.#records.map((record) => (words[record + half.count] as number) + places.foundMax + candidatesMax)
-  }
-
-  #bytesSeen(): number {
-    const { words } = this.#memory
-    const wordsOf = (record: number): number =>
-      this.#layout.words * (words[record + half.count] as number) + (words[record + half.entries] as number)
-    return this.#records.reduce((sum, record) => sum + 4 * wordsOf(record), 0)
   }
 
   /** Forgets all halves. The second ones begin at this slot from now on. */
@@ -149,7 +154,7 @@ export class Halves {
   }
 }
 
-/** As `wordBitsOf`, for a pair. */
+/** As `wordBitsOf`, for a pair. It fills the first word, as either half has room for more than 2^16 new ones. */
 export function pairWordBits([first, second]: NonNullable<PairBits>): readonly number[] {
   return [first + second - 32]
 }

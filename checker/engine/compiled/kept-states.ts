@@ -79,7 +79,7 @@ export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
     module.beyond.value = options.orbits?.check ? memory.places.beyond : 0
     module.beyondEnd.value = memory.places.images
     this.#place()
-    this.#enter(this.#areHalvesDue ? this.#halves.choose(this.size) : null)
+    this.#enter(this.#areHalvesDue ? this.#halves.review(this.size) : null)
   }
 
   /** `null` where states with this layout cannot be told by so few bytes, or have too many images. */
@@ -177,7 +177,7 @@ export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
       this.#options.store.flush()
       this.#place()
       if (this.#areHalvesDue) {
-        const bits = this.#halves.choose(this.size)
+        const bits = this.#halves.review(this.size)
         if (bits !== null || this.#halves.isUsed) this.#enter(bits)
       }
     }

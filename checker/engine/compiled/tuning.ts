@@ -51,8 +51,10 @@ export const tuning: {
   windowStates: 2 ** 17,
   /** What knows those states has memories of so many buckets, of 64 bytes each. */
   partBuckets: 2 ** 21,
-  /** So many of those states may be known by their halves, if each takes more bytes than these whole, and then less than this share of them. */
+  /** From so many of those states on, they may be known by their halves. */
   halvesFrom: 2 ** 20,
+  /** States that take at most so many bytes whole stay whole. */
   wholeBytesMax: 8,
+  /** So do those whose halves would take this share of these bytes, or more. */
   halvesShare: 0.9,
 }
