@@ -1,13 +1,13 @@
 /** What a search says of the states to come, held against every model of which the number of states is known. */
 import { expect, it, vi } from 'vitest'
 import { type CheckOptions, explore, type Model, type Progress } from '../checker/index.ts'
-import { probing } from '../checker/search/probes.ts'
+import { sampling } from '../checker/search/random-paths.ts'
 import { setForFile } from '../checker/testing/settings.ts'
 import { isThorough } from '../core/testing/effort.ts'
 import { models } from './index.ts'
 
 // As in a long search, which has the time for them.
-setForFile(probing, { after: 0, share: 1e6 })
+setForFile(sampling, { after: 0, share: 1e6 })
 
 /** Smaller searches end before anybody reads of their progress. */
 const [smallest, largest] = [5000, isThorough ? 40_000 : 10_000]

@@ -12,7 +12,7 @@ import type { Limit } from '../result.ts'
 import { HeldStates } from './held-states.ts'
 import { canLeaveStates, JournalRecorder } from './journal.ts'
 import { statesExpected } from './outlook.ts'
-import { Probes } from './probes.ts'
+import { RandomPaths } from './random-paths.ts'
 import { judgeSteps, judgeTerminal, PerState, ProgressTimer, progressOf, type Search, type SearchRun } from './search.ts'
 import { StateBlocks } from './state-blocks.ts'
 
@@ -23,7 +23,7 @@ export function* bfs(search: Search): SearchRun {
   const recorder = journal && new JournalRecorder(search, journal, parents)
   const pacer = new ProgressTimer()
   const growth = new GrowthWatch(space)
-  const probes = new Probes(space, limits)
+  const paths = new RandomPaths(space, limits)
   let compiled = null as CompiledSearch | null
   let generated = saved?.generated ?? 0
   let terminal = saved?.terminal ?? 0
@@ -115,7 +115,7 @@ export function* bfs(search: Search): SearchRun {
       if (size > limits.maxStates) limit = 'states'
       if (pacer.due(done)) {
         const share = 1 - (levelEnd - head) / (levels.at(-1) ?? 1)
-        const expected = statesExpected({ levels, share, next: size - levelEnd, found: size, sampled: probes.total(levels) })
+        const expected = statesExpected({ levels, share, next: size - levelEnd, found: size, sampled: paths.total(levels) })
         const growing = growth.at(limits.seconds())
         yield {
           ...progressOf(search, { generated: generated + (compiled?.generated ?? 0), frontier: size - head, depth }),

@@ -1,7 +1,7 @@
 /**
  * How many states a breadth-first search will find, judged by the sizes of its levels. How much larger each is than the one before falls with
  * the depth, about evenly in its logarithm: a line through the latest of these rates is followed until the levels are empty. Where random paths
- * have given an estimate, too (`probes.ts`), the two are averaged.
+ * have given an estimate, too (`random-paths.ts`), the two are averaged.
  */
 import type { Progress } from '../result.ts'
 

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { type CheckOptions, cells, check, defineModel, explore, ids, type Model } from '../index.ts'
 import { setForTest } from '../testing/settings.ts'
-import { Probes, probing } from './probes.ts'
+import { RandomPaths, sampling } from './random-paths.ts'
 
 beforeEach(() => {
   let time = 0
@@ -34,20 +34,20 @@ const counters = (count: number, most: number, inStep = (_sum: number) => {}, su
 
 /** The distinct estimates of a search, in order. */
 function estimates(model: Model, options: CheckOptions): (number | null)[] {
-  const total = vi.spyOn(Probes.prototype, 'total')
+  const total = vi.spyOn(RandomPaths.prototype, 'total')
   for (const _ of explore(model, options));
   return [...new Set(total.mock.results.map(({ value }) => value))]
 }
 
 it('random paths foresee the states of a search within a factor of three', () => {
-  setForTest(probing, always)
+  setForTest(sampling, always)
   const ratios = estimates(counters(5, 6), {}).flatMap((total) => (total === null ? [] : [total / 7 ** 5]))
   expect(ratios.length).toBeGreaterThan(10)
   expect(ratios.filter((ratio) => ratio < 1 / 3 || ratio > 3)).toEqual([])
 })
 
 it('they say nothing where they come to no end, or where the model throws beyond the limits of the search', () => {
-  setForTest(probing, always)
+  setForTest(sampling, always)
   expect(estimates(counters(1, 10_000), { maxStates: 300 })).toEqual([null])
   const broken = (sum: number): void => {
     if (sum === 13) throw new Error('broken')
@@ -56,7 +56,7 @@ it('they say nothing where they come to no end, or where the model throws beyond
 })
 
 it('they go neither beyond a violation nor beyond the depth of the search', () => {
-  setForTest(probing, always)
+  setForTest(sampling, always)
   const sums: number[] = []
   const note = (sum: number): void => void sums.push(sum)
   expect(estimates(counters(5, 6, note, 12), {}).length).toBeGreaterThan(1)
@@ -66,8 +66,8 @@ it('they go neither beyond a violation nor beyond the depth of the search', () =
 
 it('they change nothing of the result', () => {
   const result = () => ({ ...check(counters(5, 6), { maxStates: 5000 }), seconds: 0, statesPerSecond: 0 })
-  setForTest(probing, { after: Number.POSITIVE_INFINITY })
+  setForTest(sampling, { after: Number.POSITIVE_INFINITY })
   const without = result()
-  Object.assign(probing, always)
+  Object.assign(sampling, always)
   expect(result()).toEqual(without)
 })

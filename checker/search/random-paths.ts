@@ -11,7 +11,7 @@ import type { SearchLimits } from './limits.ts'
 import { isEndInSight } from './outlook.ts'
 
 /** After how many seconds a search takes paths, and for how much of its time. Tests change these. */
-export const probing: { after: number; share: number } = { after: 10, share: 0.01 }
+export const sampling: { after: number; share: number } = { after: 10, share: 0.01 }
 
 const pathCount = 24
 /** A path ends where it stands for less than this share of its level. */
@@ -25,7 +25,7 @@ const text = { timesMax: 8, short: 1000 }
 type Estimating = Generator<void, number | null, void>
 
 /** Takes paths while a search runs, a few steps at a time. They run the model apart from the engine, whose numbers and counts stay as they are. */
-export class Probes {
+export class RandomPaths {
   readonly #space: Space
   readonly #limits: SearchLimits
   #estimating: Estimating | null = null
@@ -46,7 +46,7 @@ export class Probes {
     const { seconds, maxDepth } = this.#limits
     // A model need not work beyond the depth that it is checked to.
     if (Number.isFinite(maxDepth)) return null
-    for (let now = seconds(); this.#spent < probing.share * (now - probing.after); ) {
+    for (let now = seconds(); this.#spent < sampling.share * (now - sampling.after); ) {
       if (this.#estimating === null && levels.length > this.#depth && isEndInSight(levels)) {
         this.#depth = levels.length
         this.#estimating = this.#estimate([...levels])
@@ -54,7 +54,7 @@ export class Probes {
       const step = this.#estimating?.next()
       if (step === undefined) {
         // Time is not saved up, or the search would stand still while it is spent.
-        this.#spent = probing.share * (now - probing.after)
+        this.#spent = sampling.share * (now - sampling.after)
         break
       }
       if (step.done) [this.#total, this.#estimating] = [step.value, null]
