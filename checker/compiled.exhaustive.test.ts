@@ -61,8 +61,8 @@ const settings = [
   { ...byOthers, workers: 2, roundStates: 3, hasSleepSets: true, judgementsMin: 2 },
   // States that stay in a journal.
   { ...always, roundStates: 3, hasSleepSets: true, windowStates: 1, isLeft: true },
-  // In one memory, and in many.
-  { ...always, roundStates: 3, hasSleepSets: true, windowStates: 1, isLeft: true, partBuckets: 2 ** 12 },
+  // In many memories, and with sleep sets that wait in a queue.
+  { ...always, roundStates: 3, hasSleepSets: true, windowStates: 1, isLeft: true, partBuckets: 2 ** 12, queuedBytesMin: 16 },
   { ...always, ...byHalves, roundStates: 3, hasSleepSets: true, isLeft: true },
   { ...together, workers: 2, roundStates: 3, hasSleepSets: true },
   { ...together, workers: 2, roundStates: 3, hasSleepSets: true, sleepBytesMin: 64 },
@@ -189,6 +189,7 @@ it.each([
   ['more workers than cores, in small rounds', { ...byOthers, workers: 9, roundStates: 4 }, true],
   ['the most workers', { ...together, workers: 64, helpersFrom: 500, roundStates: 16 }, true],
   ['sleep sets that are dropped', { ...together, workers: 2, sleepBytesMin: 64 }, true],
+  ['sleep sets that wait in a queue', { ...always, isLeft: true, queuedBytesMin: 1 }, true],
   ['a memory that grows', { ...together, workers: 2, memory: [mebibyte, 1.5 * mebibyte, 4 * mebibyte] }, true],
   ['a memory that ends, and gives the states back', { ...always, memory: [mebibyte, 1.25 * mebibyte] }, false],
 ])('explores counters alike with %s', (_, setting, isCompiled) => {

@@ -2,7 +2,7 @@
  * A search in a folder (`--disk`), which another process can go on with (`--resume`). `states` grows by blocks; `search.json` says what the search had
  * come to with the first so many bytes of it. What a process had added after that when it ended is cut off.
  */
-import { existsSync, fsyncSync, ftruncateSync, mkdirSync, openSync, readFileSync, readSync, statfsSync, statSync, writeSync } from 'node:fs'
+import { existsSync, fsyncSync, ftruncateSync, mkdirSync, openSync, readFileSync, statfsSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { crc32 } from 'node:zlib'
 import { z } from 'zod'
@@ -16,6 +16,8 @@ import { thrownText, UserError } from '../core/errors.ts'
 import { canonicalKey, type Json } from '../core/json.ts'
 import { counted, plural } from '../core/text/quantities.ts'
 import { writeFileAtomically } from '../traces/text/whole-file.ts'
+import { readWhole, writeWhole } from './file-bytes.ts'
+import { FileQueue } from './file-queue.ts'
 import { requireNewFolder } from './files.ts'
 import type { LoadedModel } from './load-model.ts'
 import { packageBuild } from './package.ts'
@@ -179,6 +181,7 @@ export function keptSearch(
         read(words + 4 * perState * from, to)
       },
       readParents: (block, from, to) => read((places[block] as BlockPlace).parents + 4 * from, to),
+      queue: new FileQueue(path, (write) => attempt(summary, refuse, write)),
     },
   }
   return { journal, about: [...(kept ? [soFar(kept.checkpoint)] : []), roomText(path, searched)].join('\n') }
@@ -266,26 +269,4 @@ function partsOf({ words, parents, ...values }: JournalStates): readonly [Int32A
   numbers.set(words)
   numbers.set(parents, words.length)
   return [Int32Array.of(parents.length, words.length / parents.length, body.length, crc32(body) | 0), body]
-}
-
-function writeWhole(file: number, data: Int32Array | Uint8Array, at: number): number {
-  for (let done = 0; done < data.byteLength; )
-    done += writeSync(
-      file,
-      new Uint8Array(data.buffer, data.byteOffset + done, data.byteLength - done),
-      0,
-      data.byteLength - done,
-      at + done,
-    )
-  return data.byteLength
-}
-
-function readWhole(file: number, data: Int32Array | Uint8Array, at: number): boolean {
-  for (let done = 0; done < data.byteLength; ) {
-    const left = new Uint8Array(data.buffer, data.byteOffset + done, data.byteLength - done)
-    const read = readSync(file, left, 0, left.length, at + done)
-    if (read === 0) return false
-    done += read
-  }
-  return true
 }

@@ -65,7 +65,7 @@ export function* bfs(search: Search): SearchRun {
       {
         ...search,
         ...(store && { store }),
-        isOnDisk: mayLeave,
+        queue: mayLeave ? (journal.store?.queue ?? null) : null,
         orbits,
         workers: workersWithin(limits.memoryMax, workers),
         found: (found, state) => findings.states(found, levels.length + 1, { state }),

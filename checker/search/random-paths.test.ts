@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { type CheckOptions, cells, check, defineModel, explore, ids, type Model } from '../index.ts'
+import { type CheckOptions, cell, cells, check, defineModel, explore, ids, type Model } from '../index.ts'
 import { setForTest } from '../testing/settings.ts'
 import { RandomPaths, sampling } from './random-paths.ts'
 
@@ -62,6 +62,30 @@ it('they go neither beyond a violation nor beyond the depth of the search', () =
   expect(estimates(counters(5, 6, note, 12), {}).length).toBeGreaterThan(1)
   estimates(counters(5, 6, note), { maxDepth: 13 })
   expect(Math.max(...sums)).toBe(12)
+})
+
+it('they end where values swell', () => {
+  setForTest(sampling, always)
+  let longest = 0
+  const swelling = defineModel({
+    name: 'swelling',
+    about: 'Counters, and a text that doubles with each of their last steps',
+    state: () => ({ counters: cells(5, 0), text: cell('x') }),
+    actions: (on) => ({
+      count: on.action({
+        each: ids(5),
+        when: (s, i) => s.counters[i] < 6,
+        then: (s, i) => {
+          s.counters[i] += 1
+          if (s.counters.reduce((sum, one) => sum + one) > 13) s.text += s.text
+          longest = Math.max(longest, s.text.length)
+        },
+      }),
+    }),
+    properties: (is) => ({ named: is.always((s) => s.text !== '') }),
+  })
+  estimates(swelling, { maxStates: 2000 })
+  expect(longest).toBe(1024)
 })
 
 it('they change nothing of the result', () => {

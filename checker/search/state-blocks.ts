@@ -3,6 +3,7 @@ import { firstWhere } from '../../core/bisect.ts'
 import { invariant } from '../../core/invariant.ts'
 import type { Json } from '../../core/json.ts'
 import type { StateStore } from '../engine/compiled/kept-states.ts'
+import type { ByteQueue } from '../engine/compiled/queued-sleep-sets.ts'
 import type { StateLayout } from '../engine/layout.ts'
 import type { Space } from '../engine/space.ts'
 import { Repacking } from './repacking.ts'
@@ -26,6 +27,8 @@ export interface JournalStore {
   /** Reads the packed words, or the parents, of as many states as `to` has room for, from this one of a block on. */
   readWords(block: number, from: number, to: Int32Array): void
   readParents(block: number, from: number, to: Int32Array): void
+  /** Of a store on a disk: for what only this process needs again. */
+  readonly queue?: ByteQueue
 }
 
 /** As many states are handed over at once. */

@@ -1,6 +1,7 @@
 /** Searches that are ended and gone on with, as another process would from what the first has left. */
 import omit from 'lodash/omit.js'
 import { check } from '../check.ts'
+import type { ByteQueue } from '../engine/compiled/queued-sleep-sets.ts'
 import type { tuning } from '../engine/compiled/tuning.ts'
 import type { Model } from '../language/model.ts'
 import type { CheckOptions, CheckResult } from '../result.ts'
@@ -11,12 +12,31 @@ import type { JournalStates, JournalStore } from '../search/state-blocks.ts'
 /** Settings with which states in a journal are known by their halves, however few and narrow they are. */
 export const byHalves: Partial<typeof tuning> = { halvesFrom: 2, wholeBytesMax: 0, halvesShare: Number.POSITIVE_INFINITY, windowStates: 1 }
 
+class HeldQueue implements ByteQueue {
+  #pieces: Uint8Array[] = []
+
+  push(piece: Uint8Array): void {
+    this.#pieces.push(piece.slice())
+  }
+
+  shift(to: Uint8Array): number {
+    const piece = this.#pieces.shift() as Uint8Array
+    to.set(piece)
+    return piece.length
+  }
+
+  clear(): void {
+    this.#pieces = []
+  }
+}
+
 /** Keeps a search as a file would: what has to become text is text. */
 export class KeptSearch extends HeldStates implements Journal {
   #checkpoint: string | null = null
   #counted = 0
   /** Where the states may stay. */
   readonly store?: JournalStore
+  readonly queue: ByteQueue = new HeldQueue()
 
   constructor(hasStore = false) {
     super()

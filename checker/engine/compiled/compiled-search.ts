@@ -18,13 +18,15 @@ import { Knowledge, type StateCheck } from './knowledge.ts'
 import { candidatesMax, roundBytes } from './memory.ts'
 import type { EngineQuestions } from './module.ts'
 import { Pace } from './pace.ts'
-import { SleepSets } from './sleep-sets.ts'
+import { type ByteQueue, QueuedSleepSets } from './queued-sleep-sets.ts'
+import { HeldSleepSets, type SleepSets } from './sleep-sets.ts'
 import { tuning } from './tuning.ts'
 
 export interface CompiledCheck extends StateCheck {
   /** Where the states are to stay instead of in memory, if they are. */
   readonly store?: StateStore
-  readonly isOnDisk: boolean
+  /** If that is on a disk, where sleep sets wait. */
+  readonly queue: ByteQueue | null
   /** Needs a store. */
   readonly orbits: KeptOrbits | null
   /** Is told the parents of new states, which are numbered from `first` on. */
@@ -88,12 +90,12 @@ export class CompiledSearch {
 
   /** Has the states stay in the store from now on, if there is one for them. */
   #leave(options: Pick<KeptOptions, 'questions' | 'reserve'>): KeptStates | null {
-    const { store, isOnDisk, space, orbits } = this.#check
+    const { store, queue, space, orbits } = this.#check
     if (store === undefined) return null
     const { familyOf } = space.machine.values
     const layout = orbits === null ? space.table.layout : new StateLayout({ familyOf, sizes: () => orbits.images.sizes() })
     store.flush()
-    return KeptStates.of(layout.tight(), { ...options, store, isOnDisk, orbits })
+    return KeptStates.of(layout.tight(), { ...options, store, isOnDisk: queue !== null, orbits })
   }
 
   /**
@@ -164,7 +166,9 @@ export class CompiledSearch {
   skip(state: number, found: number): void {
     const { table } = this.#check.space
     if (table instanceof KeptStates) table.makeRoom()
-    if (this.#states !== table || !(table instanceof LoopStates)) return
+    // Nothing tidies sleep sets while the loop is of no use.
+    if (this.#knowledge?.isUseless) this.#sleep = null
+    if (this.#sleep === null || this.#states !== table || !(table instanceof LoopStates)) return
     this.#sleepOf(table).allow()
     table.module.skip(state, found)
   }
@@ -217,7 +221,9 @@ export class CompiledSearch {
 
   /** Where the memory has grown, the states that are known by now have lost their sleep sets. */
   #sleepOf(states: LoopStates): SleepSets {
-    if (!this.#sleep?.isFor(states)) this.#sleep = new SleepSets(states)
+    if (this.#sleep?.isFor(states)) return this.#sleep
+    const { queue } = this.#check
+    this.#sleep = queue !== null && states instanceof KeptStates ? new QueuedSleepSets(states, queue) : new HeldSleepSets(states)
     return this.#sleep
   }
 

@@ -29,7 +29,7 @@ const mirrored = defineModel({
 it.each([
   ['are not used where they save nothing', { halvesShare: tuning.halvesShare }, ['whole']],
   ['get more bits when they need them', {}, ['whole', '19 19', '19 21']],
-  ['are given up where there is no room for more', { memory: [2 ** 26] }, ['whole', '19 19', '19 21', 'whole']],
+  ['are given up where there is no room for more', { memory: [26 * 2 ** 20] }, ['whole', '19 19', '19 21', 'whole']],
 ])('the halves of states %s, and no state is lost or counted twice', (_, setting, ways) => {
   setForTest(tuning, { ...byHalves, halvesFrom: 100_000, windowStates: 2 ** 14, ...setting })
   const use = vi.spyOn(Halves.prototype, 'use')

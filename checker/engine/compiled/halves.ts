@@ -2,7 +2,8 @@
  * Some slots together often have few combinations, which come again in many states: all servers, say, or all inboxes. A wide state is then known in
  * fewer bytes by the numbers of its two halves than by its words (`assembly/halves.ts`). This is one level of the tree compression in `../state-table.ts`.
  */
-import { sortBy } from '../../../core/collections.ts'
+import { clamp, sortBy } from '../../../core/collections.ts'
+import { hashPair } from '../../../core/pair-table.ts'
 import type { StateLayout } from '../layout.ts'
 import { bytesFor, wordBitsOf } from './buckets.ts'
 import { type CompiledMemory, candidatesMax, type KeptPlaces } from './memory.ts'
@@ -16,8 +17,10 @@ export type PairBits = readonly [number, number] | null
 type Read = (from: number, count: number) => number
 
 /** The words of a `Half` in `assembly/halves.ts`. */
-const half = { count: 4, entries: 5, index: 6, values: 7, words: 8 }
+const half = { count: 4, entries: 5, index: 6, values: 7, bytes: 8, words: 9 }
 const firstEntries = 16
+/** Of the index, at most, for each half. */
+const indexBytes = 6
 /** The states that tell where to divide all: so many runs of neighbours. */
 const sample = { runs: 16, states: 1024 }
 
@@ -29,7 +32,7 @@ export class Halves {
   /** Where each of the two is, in words. */
   readonly #records: readonly number[]
   /** How many there can be of each. */
-  readonly #countMax: number
+  #countMax = 0
   #bits: PairBits = null
   #isTried = false
 
@@ -38,18 +41,9 @@ export class Halves {
     this.#memory = memory
     this.#module = module
     this.#read = read
-    const { halves, known } = memory.places
+    const { halves } = memory.places
     module.halves.value = halves
     this.#records = [halves >>> 2, (halves >>> 2) + half.words]
-    const first = halves + 8 * half.words
-    // Each has its words, and at most two entries of the index.
-    const bytesEach = 4 * (layout.words + 2)
-    this.#countMax = Math.floor((known - first) / 2 / bytesEach)
-    for (const [which, record] of this.#records.entries()) {
-      const index = first + which * bytesEach * this.#countMax
-      memory.words[record + half.index] = index
-      memory.words[record + half.values] = index + 8 * this.#countMax
-    }
   }
 
   get isUsed(): boolean {
@@ -59,9 +53,9 @@ export class Halves {
   /** Also where they are not used any more. */
   get bytes(): number {
     const { words } = this.#memory
-    const wordsOf = (record: number): number =>
-      this.#layout.words * (words[record + half.count] as number) + (words[record + half.entries] as number)
-    return this.#records.reduce((sum, record) => sum + 4 * wordsOf(record), 0)
+    const bytesOf = (record: number): number =>
+      (words[record + half.bytes] as number) * (words[record + half.count] as number) + 4 * (words[record + half.entries] as number)
+    return this.#records.reduce((sum, record) => sum + bytesOf(record), 0)
   }
 
   /** Whether it is time to `review`: halves have yet to be tried, or might outgrow their bits before new states are written the next time. */
@@ -119,24 +113,35 @@ export class Halves {
     return this.#records.map((record) => (words[record + half.count] as number) + places.foundMax + candidatesMax)
   }
 
-  /** Forgets all halves. The second ones begin at this slot from now on. */
+  /** Makes room for halves, of which the second ones begin at this bit. */
   #begin(cut: number): void {
-    const { words } = this.#memory
-    const first = masksBefore(this.#layout, cut)
+    const { words, places } = this.#memory
+    const bounds = [0, cut, bitsOf(this.#layout)]
+    let at = places.halves + 8 * half.words
+    // Both may have the byte in which they meet. The last is read as a whole state.
+    const stateBytes = 4 * this.#layout.words
+    this.#countMax = 4 * Math.floor((places.known - at - stateBytes) / (2 * indexBytes + stateBytes + 1) / 4)
     for (const [which, record] of this.#records.entries()) {
-      words.set(which === 0 ? first : first.map((mask) => ~mask), record)
-      words[record + half.count] = 0
+      const [from = 0, to = 0] = bounds.slice(which)
+      const skipped = Math.floor(from / 8)
+      const bytes = Math.ceil(to / 8) - skipped
+      words.set(masksOf(this.#layout, from, to), record)
       words[record + half.entries] = firstEntries
-      const index = (words[record + half.index] as number) >>> 2
-      words.fill(0, index, index + firstEntries)
+      words[record + half.index] = at
+      words[record + half.values] = at + indexBytes * this.#countMax - skipped
+      words[record + half.bytes] = bytes
+      at += (indexBytes + bytes) * this.#countMax
     }
   }
 
-  /** The slot at which some of the states have the fewest distinct halves. */
+  /** The first bit of the slot at which some of the states have the fewest distinct halves. */
   #bestCut(states: number): number {
     const { words, places } = this.#memory
     const layout = this.#layout
-    const cuts = [...layout.wordOf.keys()].map((slot) => ({ slot, masks: masksBefore(layout, slot), hashes: new Set<number>() }))
+    const cuts = Array.from(layout.wordOf, (word, slot) => {
+      const bit = 32 * word + (layout.shiftOf[slot] as number)
+      return { bit, masks: masksOf(layout, 0, bit), hashes: new Set<number>() }
+    })
     for (let run = 0; run < sample.runs; run++) {
       const from = Math.floor((run * states) / sample.runs)
       const count = this.#read(from, Math.min(sample.states, states - from))
@@ -144,13 +149,13 @@ export class Halves {
         for (const { masks, hashes } of cuts) {
           let [first, second] = [0, 1]
           for (let word = 0; word < layout.words; word++) {
-            first = mixed(first, (words[at + word] as number) & (masks[word] as number))
-            second = mixed(second, (words[at + word] as number) & ~(masks[word] as number))
+            first = hashPair(first, (words[at + word] as number) & (masks[word] as number))
+            second = hashPair(second, (words[at + word] as number) & ~(masks[word] as number))
           }
           hashes.add(first).add(second)
         }
     }
-    return sortBy(cuts, ({ hashes }) => hashes.size)[0]?.slot ?? 0
+    return sortBy(cuts, ({ hashes }) => hashes.size)[0]?.bit ?? 0
   }
 }
 
@@ -159,15 +164,13 @@ export function pairWordBits([first, second]: NonNullable<PairBits>): readonly n
   return [first + second - 32]
 }
 
-/** The bits in each word of the slots before this one. */
-function masksBefore({ words, wordOf, shiftOf, maskOf }: StateLayout, cut: number): Int32Array {
-  const masks = new Int32Array(words)
-  for (const [slot, word] of wordOf.subarray(0, cut).entries())
-    masks[word] = (masks[word] as number) | ((maskOf[slot] as number) << (shiftOf[slot] as number))
-  return masks
+/** Up to the last one that is used. */
+function bitsOf(layout: StateLayout): number {
+  return 32 * (layout.words - 1) + (wordBitsOf(layout).at(-1) as number)
 }
 
-function mixed(hash: number, word: number): number {
-  const product = Math.imul(hash + word, 0x9e3779b1)
-  return product ^ (product >>> 15)
+/** Some bits of a state, from one up to another, in each of its words. */
+function masksOf({ words }: StateLayout, from: number, to: number): Int32Array {
+  const below = (bit: number, word: number): number => 2 ** clamp(bit - 32 * word, 0, 32)
+  return Int32Array.from({ length: words }, (_, word) => below(to, word) - below(from, word))
 }

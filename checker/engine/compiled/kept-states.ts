@@ -88,7 +88,7 @@ export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
     const tables = options.orbits === null ? undefined : ImageTables.of(options.orbits.images, layout)
     if (webAssembly === undefined || module === null || tables === null || !Buckets.fit(layout)) return null
     try {
-      const memory = keptMemory(webAssembly, layout.words, tables?.bytes ?? 0)
+      const memory = keptMemory(webAssembly, layout.words, tables?.bytes ?? 0, options.isOnDisk)
       const buckets = new Buckets(layout, options.reserve, before)
       const questions: KeptQuestions = {
         ...options.questions,

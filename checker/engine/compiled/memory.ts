@@ -161,7 +161,7 @@ export function memoryFor(api: WebAssemblyApi, wordsPerState: number, states: nu
 const moreStates = 2 ** 17
 
 /** A memory for a search whose states are kept elsewhere. */
-export function keptMemory(api: WebAssemblyApi, wordsPerState: number, imageBytes: number): CompiledMemory<KeptPlaces> {
+export function keptMemory(api: WebAssemblyApi, wordsPerState: number, imageBytes: number, isOnDisk: boolean): CompiledMemory<KeptPlaces> {
   const bytesPerState = 4 * wordsPerState
   const placesIn = (bytes: number): KeptPlaces => {
     const states = round + roundBytes
@@ -172,7 +172,8 @@ export function keptMemory(api: WebAssemblyApi, wordsPerState: number, imageByte
     const keys = images + imageBytes
     const halves = keys + roundBytes
     const third = Math.floor((bytes - halves) / 24) * 8
-    const known = halves + third
+    // Beside a disk, few sleep sets are in memory.
+    const known = isOnDisk ? halves + third + Math.floor(third / 10) * 8 : halves + third
     const sleep = known + third
     return { round, states, found, foundMax, beyond, images, keys, halves, known, knownEnd: sleep, sleep, sleepEnd: bytes }
   }

@@ -8,47 +8,66 @@ const read = { share: 1 / 24, least: 2 ** 14 }
 /** Instead of the first state that has a sleep set. */
 const none = -1
 
-export class SleepSets {
-  readonly #states: LoopStates
-  readonly #places: Places
-  #tidyAt = 0
+export abstract class SleepSets {
+  protected readonly states: LoopStates
+  protected readonly places: Places
 
   /** The states that are known by now have none. */
   constructor(states: LoopStates) {
-    this.#states = states
-    this.#places = states.memory.places
-    this.#begin()
-  }
-
-  /** They are lost where the memory has grown. */
-  isFor(states: LoopStates): boolean {
-    return states === this.#states && states.memory.places === this.#places
+    this.states = states
+    this.places = states.memory.places
+    this.begin()
   }
 
   /** Gives them the room that they may have by now. Where they need more they are dropped, which only costs time. */
-  allow(): void {
-    const { module, sleepBytesMax } = this.#states
-    const { sleep, sleepEnd } = this.#places
-    module.asleepEnd.value = Math.min(sleepEnd, sleep + Math.max(tuning.sleepBytesMin, sleepBytesMax))
-  }
-
+  abstract allow(): void
   /** Notes how much they take. */
-  measure(): void {
-    const states = this.#states
-    states.sleepBytes = Math.max(states.sleepBytes, (states.module.asleepNext.value >>> 0) - this.#places.sleep)
-  }
-
+  abstract measure(): void
   /**
    * Uses the room again of those that were read or dropped. No other thread may be at work.
    * @param head the next state to be expanded
    * @returns the state at which it is time for that again
    */
+  abstract tidy(head: number): number
+
+  /** They are lost where the memory has grown. */
+  isFor(states: LoopStates): boolean {
+    return states === this.states && states.memory.places === this.places
+  }
+
+  protected get areDropped(): boolean {
+    return this.states.module.sleepFrom.value === none
+  }
+
+  protected begin(): void {
+    const { module, size } = this.states
+    module.sleepFrom.value = tuning.hasSleepSets ? size : none
+    module.asleep.value = this.places.sleep
+    module.asleepNext.value = this.places.sleep
+  }
+}
+
+/** All in the memory of the loop. */
+export class HeldSleepSets extends SleepSets {
+  #tidyAt = 0
+
+  allow(): void {
+    const { module, sleepBytesMax } = this.states
+    const { sleep, sleepEnd } = this.places
+    module.asleepEnd.value = Math.min(sleepEnd, sleep + Math.max(tuning.sleepBytesMin, sleepBytesMax))
+  }
+
+  measure(): void {
+    const { states } = this
+    states.sleepBytes = Math.max(states.sleepBytes, (states.module.asleepNext.value >>> 0) - this.places.sleep)
+  }
+
   tidy(head: number): number {
-    const { module, size } = this.#states
+    const { module, size } = this.states
     this.measure()
-    if (module.sleepFrom.value === none) this.#begin()
+    if (this.areDropped) this.begin()
     if (head < this.#tidyAt) return this.#tidyAt
-    const { sleep } = this.#places
+    const { sleep } = this.places
     const front = module.asleep.value >>> 0
     const waiting = (module.asleepNext.value >>> 0) - front
     module.move(sleep, front, waiting)
@@ -56,12 +75,5 @@ export class SleepSets {
     module.asleepNext.value = sleep + waiting
     this.#tidyAt = head + Math.max(read.least, Math.ceil(read.share * size))
     return this.#tidyAt
-  }
-
-  #begin(): void {
-    const { module, size } = this.#states
-    module.sleepFrom.value = tuning.hasSleepSets ? size : none
-    module.asleep.value = this.#places.sleep
-    module.asleepNext.value = this.#places.sleep
   }
 }

@@ -12,6 +12,7 @@ export const tuning: {
   judgementsMin: number
   hasSleepSets: boolean
   sleepBytesMin: number
+  queuedBytesMin: number
   isPaced: boolean
   isFirstAtWork: boolean
   partitionsEach: number
@@ -39,6 +40,8 @@ export const tuning: {
   hasSleepSets: true,
   /** What sleep sets may take however few the states are. */
   sleepBytesMin: 2 ** 20,
+  /** Where states are on the disk, sleep sets follow them once they take so much. */
+  queuedBytesMin: 2 ** 17,
   /** Whether threads that are no help are left out. */
   isPaced: true,
   /** Whether the first thread takes rounds, too. Without it, the others take part however soon a search is over. */

@@ -3,7 +3,7 @@
  * were a narrow state. The host chooses the halves, and makes room (`../halves.ts`).
  */
 import { after, homeOf, mixed } from './hashes'
-import { fourthOf, isAt, STATE, thirdOf, writeState } from './packed'
+import { fourthOf, thirdOf, writeState } from './packed'
 
 /** What has been seen of the first or the second half of states. */
 class Half {
@@ -16,8 +16,9 @@ class Half {
   /** Of the index, whose entries are as in `states.ts`. */
   entries: u32 = 0
   index: usize = 0
-  /** By number, each as a state in which the other half is 0. */
+  /** By number, so many bytes apart. Each is read as a state, of which the other bits are those of its neighbours. */
   values: usize = 0
+  bytes: usize = 0
 }
 
 const HALF: usize = offsetof<Half>()
@@ -33,6 +34,30 @@ export function isByHalves(): bool {
 
 function halfAt(which: usize): Half {
   return changetype<Half>(halves + which * HALF)
+}
+
+function valueAt(half: Half, number: u32): usize {
+  return half.values + <usize>number * half.bytes
+}
+
+/** Whether the state at an address has this half. */
+function hasHalf(state: usize, half: Half, a: u32, b: u32, c: u32, d: u32): bool {
+  return (
+    (load<u32>(state) & half.first) === a &&
+    (load<u32>(state, 4) & half.second) === b &&
+    (thirdOf(state) & half.third) === c &&
+    (fourthOf(state) & half.fourth) === d
+  )
+}
+
+function writeHalf(state: usize, half: Half, a: u32, b: u32, c: u32, d: u32): void {
+  writeState(
+    state,
+    (load<u32>(state) & ~half.first) | a,
+    (load<u32>(state, 4) & ~half.second) | b,
+    (thirdOf(state) & ~half.third) | c,
+    (fourthOf(state) & ~half.fourth) | d,
+  )
 }
 
 function hashOf(half: Half, state: usize): u32 {
@@ -51,23 +76,23 @@ function numberOf(half: Half, state: usize, isKept: bool): i32 {
   let at = homeOf(hash, entries)
   for (; load<u32>(half.index + 4 * at) !== 0; at = after(at, entries)) {
     const number = (load<u32>(half.index + 4 * at) ^ tag) - 1
-    if (number < entries && isAt(half.values + <usize>number * STATE, a, b, c, d)) return number
+    if (number < entries && hasHalf(valueAt(half, number), half, a, b, c, d)) return number
   }
   if (!isKept) return -1
   const added = half.count++
   store<u32>(half.index + 4 * at, tag | (added + 1))
-  writeState(half.values + <usize>added * STATE, a, b, c, d)
-  if (4 * half.count > 3 * entries) indexAnew(half)
+  writeHalf(valueAt(half, added), half, a, b, c, d)
+  if (5 * half.count > 4 * entries) indexAnew(half)
   return added
 }
 
-/** With two entries for each half. */
+/** With three entries for two halves. */
 function indexAnew(half: Half): void {
-  const entries = 2 * half.count
+  const entries = half.count + (half.count >> 1)
   half.entries = entries
   memory.fill(half.index, 0, 4 * <usize>entries)
   for (let number: u32 = 0; number < half.count; number++) {
-    const hash = hashOf(half, half.values + <usize>number * STATE)
+    const hash = hashOf(half, valueAt(half, number))
     let at = homeOf(hash, entries)
     while (load<u32>(half.index + 4 * at) !== 0) at = after(at, entries)
     store<u32>(half.index + 4 * at, (hash << (32 - clz(entries))) | (number + 1))
@@ -95,5 +120,5 @@ function homeEntry(half: Half, state: usize): u32 {
 
 function homeValue(half: Half, state: usize): u32 {
   const number = homeEntry(half, state) & (u32.MAX_VALUE >>> clz(half.entries))
-  return load<u32>(half.values + <usize>number * STATE - STATE)
+  return load<u32>(valueAt(half, number - 1), 4)
 }
