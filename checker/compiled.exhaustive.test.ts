@@ -28,7 +28,7 @@ import { program } from './language/program.ts'
 import { bfs } from './search/bfs.ts'
 import { Findings } from './search/findings.ts'
 import { limits } from './search/limits.ts'
-import { byHalves, KeptSearch } from './testing/kept-search.ts'
+import { byIndex, KeptSearch } from './testing/kept-search.ts'
 import { randomModel } from './testing/random-model.ts'
 import { setForFile } from './testing/settings.ts'
 import { wideModel } from './testing/wide-model.ts'
@@ -63,7 +63,9 @@ const settings = [
   { ...always, roundStates: 3, hasSleepSets: true, windowStates: 1, isLeft: true },
   // In many memories, and with sleep sets that wait in a queue.
   { ...always, roundStates: 3, hasSleepSets: true, windowStates: 1, isLeft: true, partBuckets: 2 ** 12, queuedBytesMin: 16 },
-  { ...always, ...byHalves, roundStates: 3, hasSleepSets: true, isLeft: true },
+  { ...always, ...byIndex, roundStates: 3, hasSleepSets: true, isLeft: true },
+  // They are there already when the loop takes over.
+  { ...always, ...byIndex, from: 20, roundStates: 7, hasSleepSets: true, isLeft: true },
   { ...together, workers: 2, roundStates: 3, hasSleepSets: true },
   { ...together, workers: 2, roundStates: 3, hasSleepSets: true, sleepBytesMin: 64 },
   { ...byOthers, workers: 3, roundStates: 1, hasSleepSets: true },

@@ -136,3 +136,16 @@ function unfold(tables: readonly PairTable[], leaves: number, fold: Int32Array, 
     fold[2 * node + 1] = pairs[2 * at + 1] as number
   }
 }
+
+/** Adds states to another table, from this number on. */
+export function copyStates(from: States, to: States, first: number = 0): void {
+  const before = new Int32Array(from.layout.words)
+  const after = new Int32Array(to.layout.words)
+  const values = new Int32Array(from.layout.wordOf.length)
+  for (let id = first; id < from.size; id++) {
+    from.get(id, before)
+    from.layout.unpack(before, values)
+    to.layout.pack(values, after)
+    to.put(after)
+  }
+}

@@ -6,6 +6,7 @@ import { isOutOfMemory } from '../../core/budget.ts'
 import { CompiledSearch } from '../engine/compiled/compiled-search.ts'
 import { workersWithin } from '../engine/compiled/helpers.ts'
 import { tuning } from '../engine/compiled/tuning.ts'
+import { KeptTable } from '../engine/kept-table.ts'
 import { StateTable } from '../engine/state-table.ts'
 import { GrowthWatch } from '../growth.ts'
 import type { Limit } from '../result.ts'
@@ -74,6 +75,13 @@ export function* bfs(search: Search): SearchRun {
       limits.reserve,
     )
 
+  /** Has the states stay in the journal where the compiled loop does not see to that. */
+  const leave = (): void => {
+    if (!mayLeave || orbits !== null || !(space.table instanceof StateTable) || !store) return
+    store.flush()
+    space.moveTo(new KeptTable(space.table.layout.wider(), store, limits.reserve))
+  }
+
   const save = (): void => {
     compiled?.addCounts()
     const frontier = space.table.size - levelEnd
@@ -87,6 +95,7 @@ export function* bfs(search: Search): SearchRun {
   if (journal?.saved)
     recorder?.restore(journal.saved, () => {
       if (mayLeave && isCompilable && recorder.states.size >= tuning.from) compiled = compile()
+      if (recorder.states.size >= tuning.windowStates) leave()
       return space.table.size > 0
     })
   let levelEnd = levels.reduce((sum, states) => sum + states, 0)
@@ -130,6 +139,8 @@ export function* bfs(search: Search): SearchRun {
         compiled = compile()
         mayCompile = false
       }
+      if (size >= tuning.windowStates) leave()
+      if (space.table instanceof KeptTable) space.table.flush(tuning.windowStates)
       done = compiled?.run(head, levelEnd, Math.min(findings.enoughAt, limits.maxStates + 1)) ?? 0
       if (done > 0) continue
       expand(head, depth)

@@ -18,6 +18,13 @@ describe('a search that was ended', () => {
     expect(foundIn(checkInParts(model, options, [1, 8], true))).toEqual(expected)
   })
 
+  it.each(Object.entries(pinnedModels))('has them there without the compiled loop, too, where the model %s', (_, model) => {
+    const options = { maxViolations: 3 }
+    const expected = foundIn(check(model, options))
+    setForTest(tuning, { windowStates: 1 })
+    expect(foundIn(checkInParts(model, options, [1, 8], true))).toEqual(expected)
+  })
+
   it('is a breadth-first search', () => {
     const [model] = Object.values(pinnedModels)
     expect(() => check(model as Model, { strategy: 'dfs', journal: new KeptSearch() })).toThrow('only a breadth-first search')

@@ -4,7 +4,7 @@ import { LimitReached } from '../../core/budget.ts'
 import { check } from '../check.ts'
 import { tuning } from '../engine/compiled/tuning.ts'
 import { cell, cells, defineModel, ids } from '../index.ts'
-import { byHalves, KeptSearch } from '../testing/kept-search.ts'
+import { byIndex, KeptSearch } from '../testing/kept-search.ts'
 import { setForTest } from '../testing/settings.ts'
 import * as limiting from './limits.ts'
 
@@ -46,7 +46,8 @@ it.each([
   ['in JavaScript', { from: Number.POSITIVE_INFINITY }, () => ({})],
   ['by the compiled loop', compiled, () => ({})],
   ['that leaves its states in a journal', { ...compiled, windowStates: 1 }, () => ({ journal: new KeptSearch(true) })],
-  ['that knows them by their halves', { ...compiled, ...byHalves, halvesFrom: 1000 }, () => ({ journal: new KeptSearch(true) })],
+  ['that knows them by an index', { ...compiled, ...byIndex }, () => ({ journal: new KeptSearch(true) })],
+  ['that does so in JavaScript', { ...byIndex, from: Number.POSITIVE_INFINITY }, () => ({ journal: new KeptSearch(true) })],
   [
     'by threads',
     { ...compiled, helpersFrom: 1, threadsMax: 4, roundsMin: 0, isPaced: false, isFirstAtWork: false },
@@ -57,7 +58,7 @@ it.each([
   const results = []
   while (results.at(-1)?.limit !== 'states') {
     refuseAfter(results.length)
-    results.push(check(words, { workers: 1, maxStates: 100_000, ...options() }))
+    results.push(check(words, { workers: 1, maxStates: 130_000, ...options() }))
   }
   const cutShort = results.filter(({ limit, distinct }) => limit === 'memory' && distinct > 100)
   expect(cutShort.length).toBeGreaterThan(3)

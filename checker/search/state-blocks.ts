@@ -2,8 +2,8 @@
 import { firstWhere } from '../../core/bisect.ts'
 import { invariant } from '../../core/invariant.ts'
 import type { Json } from '../../core/json.ts'
-import type { StateStore } from '../engine/compiled/kept-states.ts'
 import type { ByteQueue } from '../engine/compiled/queued-sleep-sets.ts'
+import type { StateStore } from '../engine/kept-table.ts'
 import type { StateLayout } from '../engine/layout.ts'
 import type { Space } from '../engine/space.ts'
 import { Repacking } from './repacking.ts'
@@ -51,6 +51,7 @@ export class StateBlocks implements StateStore {
   #values: number[]
   /** Whether states stay in the store instead of in memory. */
   #isLeft = false
+  #repackings: { readonly after: StateLayout; readonly from: Map<StateLayout, Repacking | null> } | null = null
   readonly #one: Int32Array = new Int32Array(1)
 
   constructor(space: Space, parents: PerState, store: JournalStore | undefined) {
@@ -110,13 +111,14 @@ export class StateBlocks implements StateStore {
     const [block, at] = this.#place(from)
     const { count, layout: before } = this.#blocks[block] as Block
     const some = Math.min(count - at, to.length / layout.words)
-    if (before === layout || sameBits(before, layout)) {
+    const repacking = this.#repacking(before, layout)
+    if (repacking === null) {
       this.#store?.readWords(block, at, to.subarray(0, some * layout.words))
       return some
     }
     const words = new Int32Array(some * before.words)
     this.#store?.readWords(block, at, words)
-    new Repacking(before, layout).repack(words, to)
+    repacking.repack(words, to)
     return some
   }
 
@@ -138,6 +140,14 @@ export class StateBlocks implements StateStore {
       yield { values, bits: layout.bits, words, parents }
       this.#states += count
     }
+  }
+
+  /** `null` where nothing moves. */
+  #repacking(before: StateLayout, after: StateLayout): Repacking | null {
+    if (this.#repackings?.after !== after) this.#repackings = { after, from: new Map() }
+    const { from } = this.#repackings
+    if (!from.has(before)) from.set(before, sameBits(before, after) ? null : new Repacking(before, after))
+    return from.get(before) ?? null
   }
 
   /** The block of a state, and its place there. */

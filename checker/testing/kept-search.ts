@@ -9,8 +9,8 @@ import { HeldStates } from '../search/held-states.ts'
 import { type Checkpoint, type Journal, saving } from '../search/journal.ts'
 import type { JournalStates, JournalStore } from '../search/state-blocks.ts'
 
-/** Settings with which states in a journal are known by their halves, however few and narrow they are. */
-export const byHalves: Partial<typeof tuning> = { halvesFrom: 2, wholeBytesMax: 0, halvesShare: Number.POSITIVE_INFINITY, windowStates: 1 }
+/** Settings with which states in a journal are known by an index, however narrow they are. */
+export const byIndex: Partial<typeof tuning> = { bucketBytesMax: 0, windowStates: 1 }
 
 class HeldQueue implements ByteQueue {
   #pieces: Uint8Array[] = []

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { seeded } from '../../../core/random.ts'
 import { setForTest } from '../../testing/settings.ts'
 import { StateLayout } from '../layout.ts'
-import { Buckets, wordBitsOf } from './buckets.ts'
+import { Buckets } from './buckets.ts'
 import { tuning } from './tuning.ts'
 
 type Enter = (place: number, second: number, third: number, fourth: number, isKept: number) => number
@@ -27,7 +27,7 @@ it.each([
   const random = seeded(words)
   const word = (slot: number): number => random(2 ** (bits[slot] as number))
   const buckets = new Buckets(layout, () => {}, null)
-  buckets.begin(10_000, wordBitsOf(layout))
+  buckets.begin(10_000)
   const states = new Map<string, readonly number[]>()
   const parts = new Set<number>()
   for (let round = 0; round < 20; round++) {

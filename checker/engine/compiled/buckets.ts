@@ -3,8 +3,17 @@
  * (`assembly/visited.ts`). WebAssembly addresses 4 GB at most, so there are several memories with a part of the buckets each.
  */
 import { clamp } from '../../../core/collections.ts'
+import { statesMax } from '../kept-index.ts'
 import type { StateLayout } from '../layout.ts'
-import { type FunctionTable, instantiateVisited, type Memory, moduleFor, type VisitedExports, webAssembly } from './module.ts'
+import {
+  type FunctionTable,
+  functionTable,
+  instantiateVisited,
+  type Memory,
+  moduleFor,
+  type VisitedExports,
+  webAssembly,
+} from './module.ts'
 import { tuning } from './tuning.ts'
 
 const bucketBytes = 64
@@ -19,24 +28,21 @@ const entryBits = { most: 128, least: 24, distance: 6 }
 const growth = { least: 1.2, most: 2, bytesPerState: 5.5 }
 /** So many memories grow side by side until they are full. Others are added at full size, which by then is at most an eighth too much. */
 const partsMin = 8
-/** No search can have more states, as parents are numbers with a sign. */
-export const statesMax: number = 2 ** 31 - 1
 
 export class Buckets {
   /** The functions of all memories, for `assembly/parts.ts`. */
-  readonly table: FunctionTable
+  readonly table: FunctionTable = functionTable()
   readonly #module: object
   readonly #reserve: (bytes: number) => void
   readonly #memories: Memory[]
   readonly #parts: VisitedExports[] = []
-  #bits: readonly number[] = []
+  readonly #bits: readonly number[]
   #bytes: number
   #room = 0
 
   /** @param before whose memories are used again, as soon as there is room for any states here */
   constructor(layout: StateLayout, reserve: (bytes: number) => void, before: Buckets | null) {
-    const { Table } = webAssembly as NonNullable<typeof webAssembly>
-    this.table = new Table({ element: 'anyfunc', initial: 1 })
+    this.#bits = wordBitsOf(layout)
     this.#module = moduleFor(layout.words, 'visited') as object
     this.#reserve = reserve
     this.#memories = before === null ? [] : before.#memories
@@ -48,6 +54,12 @@ export class Buckets {
     return sum(wordBitsOf(layout)) + 32 + entryBits.distance <= entryBits.most
   }
 
+  /** Whether they are as few as a search with a disk may take, from a million states on. */
+  static areSmall(layout: StateLayout, states: number): boolean {
+    const least = Math.max(states, 2 ** 20)
+    return Buckets.fit(layout) && bytesFor(least, wordBitsOf(layout)) <= tuning.bucketBytesMax * least
+  }
+
   get bytes(): number {
     return this.#bytes
   }
@@ -57,9 +69,9 @@ export class Buckets {
     return this.#parts.length
   }
 
-  /** Forgets all states, and makes room for more than so many, with these bits (`wordBitsOf`). */
-  begin(states: number, bits: readonly number[]): void {
-    this.#extend(states, bits)
+  /** Forgets all states, and makes room for more than so many. */
+  begin(states: number): void {
+    this.#extend(states)
     for (const part of this.#parts) part.empty()
   }
 
@@ -69,12 +81,13 @@ export class Buckets {
     if (!isCrowded && states <= this.#room) return
     const before = [...this.#parts]
     for (const part of before) part.remember()
-    this.#extend(isCrowded ? growth.least * Math.max(states, this.#room) : states, this.#bits)
+    this.#extend(isCrowded ? growth.least * Math.max(states, this.#room) : states)
     for (const part of this.#parts.slice(before.length)) part.empty()
     for (const [number, part] of [...before.entries()].reverse()) part.move(number)
   }
 
-  #extend(states: number, bits: readonly number[]): void {
+  #extend(states: number): void {
+    const bits = this.#bits
     const wanted = bytesFor(states, bits) / bucketBytes
     const parts = Math.max(partsMin, Math.ceil(wanted / tuning.partBuckets))
     const each = Math.min(Math.ceil(wanted / partsMin), tuning.partBuckets)
@@ -82,7 +95,6 @@ export class Buckets {
     this.#reserve(states > statesMax ? Number.POSITIVE_INFINITY : bucketBytes * buckets - this.#bytes)
     this.#parts.splice(parts)
     while (this.#parts.length < parts) this.#add()
-    this.#bits = bits
     this.#bytes = bucketBytes * buckets
     const entries = entriesIn(bits, buckets)
     this.#room = loadMax(entries) * entries * buckets
@@ -117,13 +129,13 @@ export class Buckets {
 }
 
 /** What buckets take when they have just made room for so many states. */
-export function bytesFor(states: number, bits: readonly number[]): number {
+function bytesFor(states: number, bits: readonly number[]): number {
   const enough = bucketBytes * bucketsFor(states, bits)
   return clamp(growth.bytesPerState * states, growth.least * enough, growth.most * enough)
 }
 
 /** The bits that are used of each word of a state but the first. */
-export function wordBitsOf({ words, wordOf, shiftOf, maskOf }: StateLayout): readonly number[] {
+function wordBitsOf({ words, wordOf, shiftOf, maskOf }: StateLayout): readonly number[] {
   const bits = new Array<number>(words).fill(0)
   for (const [slot, word] of wordOf.entries())
     bits[word] = Math.max(bits[word] as number, (shiftOf[slot] as number) + 32 - Math.clz32(maskOf[slot] as number))

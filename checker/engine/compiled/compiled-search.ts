@@ -8,12 +8,13 @@
  * that changes nothing.
  */
 import { invariant } from '../../../core/invariant.ts'
+import { KeptTable, type StateStore } from '../kept-table.ts'
 import { StateLayout } from '../layout.ts'
 import { outside, type Space } from '../space.ts'
 import type { States } from '../state-table.ts'
 import { CompiledStates, LoopStates } from './compiled-states.ts'
 import { Helpers, placesEach, type RoundsReport } from './helpers.ts'
-import { type KeptOptions, type KeptOrbits, KeptStates, type StateStore } from './kept-states.ts'
+import { type KeptOptions, type KeptOrbits, KeptStates } from './kept-states.ts'
 import { Knowledge, type StateCheck } from './knowledge.ts'
 import { candidatesMax, roundBytes } from './memory.ts'
 import type { EngineQuestions } from './module.ts'
@@ -82,7 +83,7 @@ export class CompiledSearch {
       places: check.workers > 1 ? placesEach(check.workers) * check.workers : 0,
     }
     const indexed = (): States | null => CompiledStates.of(space.table, roomy.words > layout.words ? layout : roomy, options)
-    const states = search.#leave(options) ?? (check.orbits === null ? indexed() : null)
+    const states = search.#leave(options) ?? (check.store === undefined ? indexed() : null)
     if (states === null) return null
     space.moveTo(states)
     return search
@@ -95,7 +96,11 @@ export class CompiledSearch {
     const { familyOf } = space.machine.values
     const layout = orbits === null ? space.table.layout : new StateLayout({ familyOf, sizes: () => orbits.images.sizes() })
     store.flush()
-    return KeptStates.of(layout.tight(), { ...options, store, isOnDisk: queue !== null, orbits })
+    return KeptStates.of(
+      layout,
+      { ...options, store, isOnDisk: queue !== null, orbits },
+      space.table instanceof KeptTable ? space.table.index : null,
+    )
   }
 
   /**

@@ -1,7 +1,7 @@
 /** The states of a search in the memory of its compiled loop: packed words by number, and an index of numbers by hash. */
 import { clamp } from '../../../core/collections.ts'
 import type { StateLayout } from '../layout.ts'
-import { type States, StateTable } from '../state-table.ts'
+import { copyStates, type States, StateTable } from '../state-table.ts'
 import { type CompiledMemory, candidatesMax, capacity, type IndexedPlaces, loadMax, memoryFor, type Places } from './memory.ts'
 import { type EngineQuestions, type Exports, type IndexWork, instantiate, moduleFor, webAssembly } from './module.ts'
 
@@ -218,18 +218,5 @@ export class CompiledStates extends LoopStates<IndexedPlaces> {
     module.states.value = first
     module.entryCount.value = this.#entries
     work.indexStates()
-  }
-}
-
-/** Adds states to another table, from this number on. */
-export function copyStates(from: States, to: States, first: number = 0): void {
-  const before = new Int32Array(from.layout.words)
-  const after = new Int32Array(to.layout.words)
-  const values = new Int32Array(from.layout.wordOf.length)
-  for (let id = first; id < from.size; id++) {
-    from.get(id, before)
-    from.layout.unpack(before, values)
-    to.layout.pack(values, after)
-    to.put(after)
   }
 }

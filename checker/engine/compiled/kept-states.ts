@@ -1,28 +1,20 @@
 /**
  * The states of a search that are kept elsewhere, such as on a disk. In memory are those that are expanded next, those that were found last, and for each of
- * all states what tells that it is known (`buckets.ts`, `halves.ts`). In a search by symmetry, that is the form of its orbit.
+ * all states what tells that it is known (`known-keys.ts`). In a search by symmetry, that is the form of its orbit.
  */
+import { KeptIndex } from '../kept-index.ts'
+import { KeptTable, type StateStore } from '../kept-table.ts'
 import type { StateLayout } from '../layout.ts'
-import { type States, StateTable } from '../state-table.ts'
+import { copyStates, type States, StateTable } from '../state-table.ts'
 import type { Images } from '../symmetry/images.ts'
 import type { SymmetryCheck } from '../symmetry/symmetry-check.ts'
-import { Buckets, wordBitsOf } from './buckets.ts'
-import { copyStates, LoopStates } from './compiled-states.ts'
-import { Halves, type PairBits, pairWordBits } from './halves.ts'
+import { Buckets } from './buckets.ts'
+import { LoopStates } from './compiled-states.ts'
 import { ImageTables } from './image-tables.ts'
-import { type CompiledMemory, type KeptPlaces, keptMemory } from './memory.ts'
+import { type KeyedLoop, type KeySet, KeysByIndex, KeysInBuckets, type KnownKeys } from './known-keys.ts'
+import { type KeptPlaces, keptMemory } from './memory.ts'
 import { type EngineQuestions, instantiate, type KeptExports, type KeptQuestions, moduleFor, webAssembly } from './module.ts'
 import { tuning } from './tuning.ts'
-
-/** Where the states are. */
-export interface StateStore {
-  /** How many states it has. */
-  readonly size: number
-  /** Adds all states that are new since the last time. */
-  flush(): void
-  /** Reads states from this one on, packed as the layout says, and as many as `to` has room for or fewer. Returns how many. */
-  read(from: number, layout: StateLayout, to: Int32Array): number
-}
 
 /** Where one state is kept for all that are alike by symmetry. */
 export interface KeptOrbits {
@@ -35,7 +27,7 @@ export interface KeptOrbits {
 
 export interface KeptOptions {
   readonly store: StateStore
-  /** Only then is it worth the time to know states by their halves. */
+  /** Only then is it worth the time to know wide states by an index. */
   readonly isOnDisk: boolean
   readonly orbits: KeptOrbits | null
   readonly questions: EngineQuestions
@@ -54,49 +46,47 @@ const nothing: Reach = { from: 0, to: 0, address: 0 }
 export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
   readonly sleepBytesMax: number = Number.POSITIVE_INFINITY
   readonly #options: KeptOptions
-  readonly #buckets: Buckets
-  readonly #halves: Halves
+  readonly #keys: KnownKeys
   #reach = nothing
   /** The first of those that were found last. */
   #first = 0
   #sought = -1
   #soughtWords: Int32Array = new Int32Array(0)
 
-  private constructor(
-    layout: StateLayout,
-    memory: CompiledMemory<KeptPlaces>,
-    module: KeptExports,
-    buckets: Buckets,
-    options: KeptOptions,
-  ) {
+  private constructor(layout: StateLayout, { memory, module }: KeyedLoop, keys: KnownKeys, options: KeptOptions) {
     super(layout, memory, module)
     this.#options = options
-    this.#buckets = buckets
-    this.#halves = new Halves(layout, memory, module, (from, count) => this.#read(from, count))
+    this.#keys = keys
     module.scratch.value = memory.places.round
     module.keys.value = memory.places.keys
     module.size.value = options.store.size
     module.beyond.value = options.orbits?.check ? memory.places.beyond : 0
     module.beyondEnd.value = memory.places.images
     this.#place()
-    this.#enter(this.#areHalvesDue ? this.#halves.review(this.size) : null)
+    keys.begin(this)
   }
 
-  /** `null` where states with this layout cannot be told by so few bytes, or have too many images. */
-  static of(layout: StateLayout, options: KeptOptions, before: Buckets | null = null): KeptStates | null {
-    const module = moduleFor(layout.words, 'kept')
-    const tables = options.orbits === null ? undefined : ImageTables.of(options.orbits.images, layout)
-    if (webAssembly === undefined || module === null || tables === null || !Buckets.fit(layout)) return null
+  /** `null` where states like these are too wide for the loop, or have too many images. */
+  static of(like: StateLayout, options: KeptOptions, before: KeySet | null): KeptStates | null {
+    const { store, isOnDisk, orbits, reserve } = options
+    const tight = like.tight()
+    const isIndexed = isOnDisk && (before instanceof KeptIndex || !Buckets.areSmall(tight, store.size))
+    // Spare bits cost nothing in an index, but much in tables of images.
+    const layout = isIndexed && orbits === null ? like.wider() : tight
+    const code = moduleFor(layout.words, 'kept')
+    const tables = orbits === null ? undefined : ImageTables.of(orbits.images, layout)
+    if (webAssembly === undefined || code === null || tables === null || !(isIndexed || Buckets.fit(layout))) return null
     try {
-      const memory = keptMemory(webAssembly, layout.words, tables?.bytes ?? 0, options.isOnDisk)
-      const buckets = new Buckets(layout, options.reserve, before)
+      const memory = keptMemory(webAssembly, layout.words, tables?.bytes ?? 0)
+      const keys = new (isIndexed ? KeysByIndex : KeysInBuckets)({ layout, store, isBySymmetry: orbits !== null, reserve }, before)
       const questions: KeptQuestions = {
         ...options.questions,
+        ...keys.questions,
         askImages: (piece, value, row) => tables?.fill(piece, value, memory.words, row),
       }
-      const search = instantiate(module, memory.memory, questions, buckets.table) as KeptExports
-      tables?.place(search, memory.words, memory.places.images)
-      return new KeptStates(layout, memory, search, buckets, options)
+      const module = instantiate(code, memory.memory, questions, keys.table) as KeptExports
+      tables?.place(module, memory.words, memory.places.images)
+      return new KeptStates(layout, { memory, module }, keys, options)
     } catch (error) {
       if (error instanceof RangeError) return null
       throw error
@@ -104,11 +94,7 @@ export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
   }
 
   get bytes(): number {
-    return this.#buckets.bytes + this.#halves.bytes + this.sleepBytes
-  }
-
-  get #areHalvesDue(): boolean {
-    return this.#options.isOnDisk && this.#halves.isDue(this.size)
+    return (this.#keys.set?.bytes ?? 0) + this.sleepBytes
   }
 
   get anyState(): number {
@@ -158,16 +144,17 @@ export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
   }
 
   widen(): States {
-    const layout = this.layout.tight()
-    const wider = KeptStates.of(layout, this.#options, this.#buckets)
-    if (wider === null) return this.plain(layout)
+    const wider = KeptStates.of(this.layout, this.#options, this.#keys.set)
+    if (wider === null) return this.plain(this.layout.wider())
     copyStates(this, wider, wider.size)
     return wider
   }
 
   plain(layout: StateLayout = this.layout): States {
-    const table = this.#options.orbits?.plain(layout) ?? new StateTable(layout, this.#options.reserve)
-    copyStates(this, table)
+    const { orbits, isOnDisk, store, reserve } = this.#options
+    const index = this.#keys.set instanceof KeptIndex ? this.#keys.set : null
+    const table = orbits?.plain(layout) ?? (isOnDisk ? new KeptTable(layout, store, reserve, index) : new StateTable(layout, reserve))
+    copyStates(this, table, table.size)
     return table
   }
 
@@ -176,13 +163,9 @@ export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
     if (this.size - this.#first >= tuning.windowStates) {
       this.#options.store.flush()
       this.#place()
-      if (this.#areHalvesDue) {
-        const bits = this.#halves.review(this.size)
-        if (bits !== null || this.#halves.isUsed) this.#enter(bits)
-      }
+      this.#keys.flushed()
     }
-    this.#buckets.makeRoom(this.size + this.memory.places.foundMax)
-    this.module.partCount.value = this.#buckets.parts
+    this.#keys.makeRoom(this)
     return true
   }
 
@@ -241,20 +224,5 @@ export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
     const at = this.memory.places.states >>> 2
     const window = this.memory.words.subarray(at, at + Math.min(tuning.windowStates, count) * this.layout.words)
     return this.#options.store.read(from, this.layout, window)
-  }
-
-  /** Makes all states known. Where there is no memory for that, they stay known as they were. */
-  #enter(bits: PairBits): void {
-    const { module, size } = this
-    const { places } = this.memory
-    this.#buckets.begin(size + places.foundMax, bits === null ? wordBitsOf(this.layout) : pairWordBits(bits))
-    this.#halves.use(bits)
-    module.partCount.value = this.#buckets.parts
-    module.represented.value = 0
-    for (let done = 0; done < size; ) {
-      const some = this.#read(done, size - done)
-      module.enterAll(places.states, some)
-      done += some
-    }
   }
 }

@@ -36,9 +36,9 @@ export interface KeptPlaces extends Places {
   /** Of a search by symmetry: the successors of a round that the boundary has cut off, and the tables of `image-tables.ts`. */
   readonly beyond: number
   readonly images: number
-  /** What the successors of a round are known by (`assembly/keys.ts`), and the halves of states (`halves.ts`). */
+  /** What the successors of a round are known by (`assembly/keys.ts`), and states that are read to make them known. */
   readonly keys: number
-  readonly halves: number
+  readonly read: number
 }
 
 export const roundBytes: number = 2 ** 19
@@ -161,7 +161,7 @@ export function memoryFor(api: WebAssemblyApi, wordsPerState: number, states: nu
 const moreStates = 2 ** 17
 
 /** A memory for a search whose states are kept elsewhere. */
-export function keptMemory(api: WebAssemblyApi, wordsPerState: number, imageBytes: number, isOnDisk: boolean): CompiledMemory<KeptPlaces> {
+export function keptMemory(api: WebAssemblyApi, wordsPerState: number, imageBytes: number): CompiledMemory<KeptPlaces> {
   const bytesPerState = 4 * wordsPerState
   const placesIn = (bytes: number): KeptPlaces => {
     const states = round + roundBytes
@@ -170,12 +170,10 @@ export function keptMemory(api: WebAssemblyApi, wordsPerState: number, imageByte
     const beyond = found + foundMax * bytesPerState
     const images = beyond + roundBytes
     const keys = images + imageBytes
-    const halves = keys + roundBytes
-    const third = Math.floor((bytes - halves) / 24) * 8
-    // Beside a disk, few sleep sets are in memory.
-    const known = isOnDisk ? halves + third + Math.floor(third / 10) * 8 : halves + third
-    const sleep = known + third
-    return { round, states, found, foundMax, beyond, images, keys, halves, known, knownEnd: sleep, sleep, sleepEnd: bytes }
+    const read = keys + roundBytes
+    const known = read + roundBytes
+    const sleep = known + Math.floor((bytes - known) / 16) * 8
+    return { round, states, found, foundMax, beyond, images, keys, read, known, knownEnd: sleep, sleep, sleepEnd: bytes }
   }
   return new CompiledMemory(api, { sizes: [tuning.memory.at(-1) as number], placesIn, isShared: false })
 }

@@ -35,8 +35,14 @@ export interface EngineQuestions {
   askVerdict(state: Address, id: number, place: number): number
 }
 
+/** Of keys that the host knows. */
+export interface KeyQuestions {
+  askFetch(keys: Address, count: number, apart: number): void
+  askKnown(key: Address, isKept: number): boolean
+}
+
 /** What the module for states that are kept elsewhere asks besides. */
-export interface KeptQuestions extends EngineQuestions {
+export interface KeptQuestions extends EngineQuestions, KeyQuestions {
   askImages(piece: number, value: number, row: Address): void
 }
 
@@ -97,13 +103,12 @@ export interface Exports extends IndexWork {
 /** What the module for states that are kept elsewhere has besides. */
 export interface KeptExports extends Exports {
   enterAll(from: Address, count: number): void
-  halveAll(from: Address, count: number): void
+  formAll(from: Address, count: number): number
 
   readonly found: Variable
   readonly partCount: Variable
   readonly keys: Variable
-  readonly halves: Variable
-  readonly pairShift: Variable
+  readonly isIndexed: Variable
   readonly pieces: Variable
   readonly piecesEnd: Variable
   readonly imageCount: Variable
@@ -175,6 +180,11 @@ export function moduleFor(words: number, kind: 'alone' | 'shared' | 'kept' | 'vi
   const module = modules.get(code) ?? new webAssembly.Module(Uint8Array.from(atob(code), (letter) => letter.charCodeAt(0)))
   modules.set(code, module)
   return module
+}
+
+export function functionTable(): FunctionTable {
+  const { Table } = webAssembly as WebAssemblyApi
+  return new Table({ element: 'anyfunc', initial: 1 })
 }
 
 /** @param table where states are kept elsewhere: the functions of those modules that know them */

@@ -19,9 +19,7 @@ export const tuning: {
   memory: readonly number[]
   windowStates: number
   partBuckets: number
-  halvesFrom: number
-  wholeBytesMax: number
-  halvesShare: number
+  bucketBytesMax: number
 } = {
   /** With how many states the loop takes over: in a smaller search, it would not make up for its start. */
   from: 20_000,
@@ -54,10 +52,6 @@ export const tuning: {
   windowStates: 2 ** 17,
   /** What knows those states has memories of so many buckets, of 64 bytes each. */
   partBuckets: 2 ** 21,
-  /** From so many of those states on, they may be known by their halves. */
-  halvesFrom: 2 ** 20,
-  /** States that take at most so many bytes whole stay whole. */
-  wholeBytesMax: 8,
-  /** So do those whose halves would take this share of these bytes, or more. */
-  halvesShare: 0.9,
+  /** States on a disk that would take more bytes than these in the buckets have an index instead. */
+  bucketBytesMax: 8,
 }

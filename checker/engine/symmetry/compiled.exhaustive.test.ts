@@ -9,7 +9,7 @@ import { afterEach, expect, it, vi } from 'vitest'
 import { effort } from '../../../core/testing/effort.ts'
 import { check } from '../../check.ts'
 import { type CheckResult, cell, cells, defineModel, ids, perId } from '../../index.ts'
-import { byHalves, checkInParts, foundIn } from '../../testing/kept-search.ts'
+import { byIndex, checkInParts, foundIn } from '../../testing/kept-search.ts'
 import { randomSymmetricModel } from '../../testing/random-symmetric-model.ts'
 import { KeptStates } from '../compiled/kept-states.ts'
 import { tuning } from '../compiled/tuning.ts'
@@ -51,7 +51,7 @@ it.each([
 
 it.each([
   ['in the compiled loop', { ...always, from: 5, windowStates: 2 }, true],
-  ['with forms that are known by their halves', { ...always, ...byHalves, from: 5 }, true],
+  ['with forms that are known by an index', { ...always, ...byIndex, from: 5 }, true],
   ['in JavaScript', inJavaScript, true],
   ['from a journal that cannot be read again', { ...always, from: 5, windowStates: 2 }, false],
 ])('goes on with a search by symmetry to the same end: %s', (_, setting, hasStore) => {

@@ -10,3 +10,6 @@ export declare function askCommute(a: u32, b: u32): u32
 export declare function askVerdict(state: usize, id: u32, place: u32): u32
 /** Fills a row of `forms.ts`, which is always possible. */
 export declare function askImages(piece: u32, value: u32, row: usize): void
+/** Where the host knows keys (`keys.ts`): has it fetch what some of them will need, and tells whether one is known. */
+export declare function askFetch(keys: usize, count: u32, apart: usize): void
+export declare function askKnown(key: usize, isKept: bool): bool

@@ -7,12 +7,11 @@
 import { isBySymmetry } from './forms'
 import { after, hashAt, homeOf } from './hashes'
 import { CANDIDATE, ENTRY, HASH } from './heads'
-import { enterKey, isKnown, KEY, keys, noteKeys, orbitOf } from './keys'
+import { enterKey, KEY, keys, noteKeys, orbitOf } from './keys'
 import { fourthOf, isAt, STATE, thirdOf, writeState } from './packed'
 import { candidateOf } from './places'
 
-export { halves, pairShift } from './halves'
-export { halveAll, keys } from './keys'
+export { formAll, isIndexed, keys } from './keys'
 export { partCount } from './parts'
 
 export let states: usize = 0
@@ -140,7 +139,10 @@ export function add(state: usize): u32 {
 
 /** The number of the state at an address, or -1. Where states are kept elsewhere, 0 stands for all that are known. */
 export function numberOf(state: usize): i32 {
-  if (KEPT) return isKnown(state) ? 0 : -1
+  if (KEPT) {
+    noteKeys(state, 1, STATE)
+    return enterKey(keys, false) ? 0 : -1
+  }
   return numberIn(state, hashAt(state))
 }
 

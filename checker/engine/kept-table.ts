@@ -1,0 +1,67 @@
+/** The states of a search that are kept elsewhere, such as on a disk, where the compiled loop takes no part. */
+import { KeptIndex } from './kept-index.ts'
+import type { StateLayout } from './layout.ts'
+import { copyStates, type States } from './state-table.ts'
+
+/** Where the states are. */
+export interface StateStore {
+  /** How many states it has. */
+  readonly size: number
+  /** Adds all states that are new since the last time. */
+  flush(): void
+  /** Reads states from this one on, packed as the layout says, and as many as `to` has room for or fewer. Returns how many. */
+  read(from: number, layout: StateLayout, to: Int32Array): number
+}
+
+export class KeptTable implements States {
+  readonly layout: StateLayout
+  readonly memoBytes = 0
+  readonly index: KeptIndex
+  readonly #store: StateStore
+  readonly #reserve: (bytes: number) => void
+
+  /** Has the states that the store has. */
+  constructor(layout: StateLayout, store: StateStore, reserve: (bytes: number) => void, before: KeptIndex | null = null) {
+    this.layout = layout
+    this.#store = store
+    this.#reserve = reserve
+    this.index = new KeptIndex(layout.words, store.size, (from, to) => store.read(from, layout, to), reserve, before)
+  }
+
+  get size(): number {
+    return this.index.size
+  }
+
+  get bytes(): number {
+    return this.index.bytes
+  }
+
+  put(words: Int32Array): number {
+    return this.index.put(words, 0)
+  }
+
+  find(words: Int32Array): number {
+    return this.index.find(words, 0)
+  }
+
+  get(id: number, words: Int32Array): void {
+    this.index.get(id, words)
+  }
+
+  copy(from: number, to: Int32Array): void {
+    for (let at = 0; at < to.length; at += this.layout.words) this.index.get(from++, to, at)
+  }
+
+  widen(): States {
+    const wider = new KeptTable(this.layout.wider(), this.#store, this.#reserve, this.index)
+    copyStates(this, wider, wider.size)
+    return wider
+  }
+
+  /** Has the latest states leave the memory, if there are so many. To be called where the parents of all states are known. */
+  flush(least: number): void {
+    if (this.index.recent < least) return
+    this.#store.flush()
+    this.index.forgetRecent()
+  }
+}
