@@ -191,7 +191,6 @@ it.each([
   ['more workers than cores, in small rounds', { ...byOthers, workers: 9, roundStates: 4 }, true],
   ['the most workers', { ...together, workers: 64, helpersFrom: 500, roundStates: 16 }, true],
   ['sleep sets that are dropped', { ...together, workers: 2, sleepBytesMin: 64 }, true],
-  ['sleep sets that wait in a queue', { ...always, isLeft: true, queuedBytesMin: 1 }, true],
   ['a memory that grows', { ...together, workers: 2, memory: [mebibyte, 1.5 * mebibyte, 4 * mebibyte] }, true],
   ['a memory that ends, and gives the states back', { ...always, memory: [mebibyte, 1.25 * mebibyte] }, false],
 ])('explores counters alike with %s', (_, setting, isCompiled) => {
@@ -225,6 +224,11 @@ it('gives states their parents where threads need not ask the model', () => {
   const { parents } = explored(sliders, { ...byOthers, workers: 2 }, 100_000)
   expect(parents.length).toBeGreaterThan(100_000)
   expect(parents.join() === explored(sliders, inJavaScript, 100_000).parents.join()).toBe(true)
+})
+
+it('gives them where the sleep sets of a level wait in several pieces', () => {
+  const { parents } = explored(sliders, { ...always, isLeft: true, queuedBytesMin: 1 }, 200_000)
+  expect(parents.join() === explored(sliders, inJavaScript, 200_000).parents.join()).toBe(true)
 })
 
 it('finds all states again in an index that threads have made in several batches', () => {
