@@ -4,6 +4,7 @@
  */
 import { existsSync, fsyncSync, ftruncateSync, mkdirSync, openSync, readFileSync, statfsSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { memoryUsage } from 'node:process'
 import { crc32 } from 'node:zlib'
 import { z } from 'zod'
 import { requireKeepable } from '../checker/check.ts'
@@ -88,15 +89,19 @@ function identityOf({ instance, loaded, request }: Searched): Kept['of'] {
   }
 }
 
-/** The most bytes that states of three words take, where they stay on the disk, where they do not, and with their forms beside them. */
-const perState = { left: 22, inMemory: 32, withForms: 80, onDisk: 20 }
+/**
+ * The most bytes that states of three words take, where they stay on the disk, where they do not, and with their forms beside them. The first has a half on
+ * top for what is remembered of the model.
+ */
+const perState = { left: 12, inMemory: 32, withForms: 80, onDisk: 20 }
 
 /** How far memory and disk will reach at least, as far as one can tell before there is any state. */
 function roomText(path: string, { instance, request }: Searched): string {
   const isLeft = canLeaveStates(instance, request.workers)
-  const inMemory = memoryLimit(request) / (request.symmetry === true ? perState.withForms : isLeft ? perState.left : perState.inMemory)
+  const free = Math.max(0, memoryLimit(request) - memoryUsage.rss())
+  const inMemory = free / (request.symmetry === true ? perState.withForms : isLeft ? perState.left : perState.inMemory)
   const { bavail, bsize } = statfsSync(path)
-  const rounded = (states: number): string => counted(Number(states.toPrecision(2)))
+  const rounded = (states: number): string => counted(Number(Math.floor(states).toPrecision(2)))
   return `room for at least ${rounded(Math.min(inMemory, statesMax))} states in memory, and ${rounded((bavail * bsize) / perState.onDisk)} on the disk`
 }
 

@@ -10,8 +10,8 @@ afterEach(() => {
 })
 
 /** Puts random states into an index and into a map. Returns the index, and how often the two differed. */
-function filled(words: number, values: number, count: number, pageBits = 2): { index: KeptIndex; wrong: number } {
-  setForTest(paging, { stateBits: 3, pageBits })
+function filled(words: number, values: number, count: number, pages = 4): { index: KeptIndex; wrong: number } {
+  setForTest(paging, { states: 8, pages })
   const random = seeded(words)
   const all: number[] = []
   const numbers = new Map<string, number>()
@@ -47,10 +47,10 @@ function filled(words: number, values: number, count: number, pageBits = 2): { i
 }
 
 it.each([
-  [2, 300, 2],
-  [7, 5, 16],
-])('an index numbers states of %i words as a map does, while it grows', (words, values, pageBits) => {
-  const { index, wrong } = filled(words, values, 70_000, pageBits)
+  [2, 300, 4],
+  [7, 5, 2 ** 16],
+])('an index numbers states of %i words as a map does, while it grows', (words, values, pages) => {
+  const { index, wrong } = filled(words, values, 70_000, pages)
   expect(wrong).toBe(0)
   expect(index.size).toBeGreaterThan(40_000)
 })

@@ -4,14 +4,15 @@
  *
  * Few reads reach the disk. Neighbours in a breadth-first search have successors that are neighbours, too, so one page of states answers many lookups.
  */
+import { clamp } from '../../core/collections.ts'
 import { extended } from '../../core/growing-array.ts'
 import { hashPair } from '../../core/pair-table.ts'
 
 /** Reads states from this one on, as many as `to` has room for or fewer. Returns how many. */
 export type ReadStates = (from: number, to: Int32Array) => number
 
-/** Of two to the power of so many states is a page, and of so many pages is the cache. Tests change these. */
-export const paging: { stateBits: number; pageBits: number } = { stateBits: 8, pageBits: 10 }
+/** The most states and words of a page, and the pages of the cache: powers of two. Tests change these. */
+export const paging: { states: number; words: number; pages: number } = { states: 256, words: 2048, pages: 1024 }
 
 /** No search can have more states, as parents are numbers with a sign. */
 export const statesMax: number = 2 ** 31 - 1
@@ -40,9 +41,10 @@ export class KeptIndex {
   /** The states from `#first` on, which cannot be read yet. */
   #recent: Int32Array
   #first: number
-  readonly #stateBits = paging.stateBits
+  /** The bits of a number that tell a state from the others of its page. */
+  readonly #stateBits: number
   /** Which page is in each place of the cache, and their states. */
-  readonly #pages = new Int32Array(2 ** paging.pageBits).fill(-1)
+  readonly #pages = new Int32Array(paging.pages).fill(-1)
   readonly #cached: Int32Array
   /** Of the state that was hashed last: its part, the entry there at which its search is, and its tag. */
   #part = 0
@@ -53,7 +55,7 @@ export class KeptIndex {
 
   /**
    * @param size how many states can be read
-   * @param before whose memory is used again; it can only `get` states from then on
+   * @param before whose memory is used again. It can only `get` states from then on, so no more is asked for: all of its states have room.
    */
   constructor(words: number, size: number, read: ReadStates, reserve: (bytes: number) => void, before: KeptIndex | null) {
     this.size = size
@@ -62,6 +64,7 @@ export class KeptIndex {
     this.#reserve = reserve
     this.#parts = before === null ? [] : before.#parts
     this.#first = size
+    this.#stateBits = 31 - Math.clz32(clamp(paging.words / words, 1, paging.states))
     this.#recent = new Int32Array(words * batchStates)
     this.#cached = new Int32Array((words * this.#pages.length) << this.#stateBits)
     this.#indexAll(before === null ? growth * size : size)
@@ -199,7 +202,7 @@ export class KeptIndex {
     while (this.#parts.length < parts) this.#parts.push(new DataView(new ArrayBuffer(partEntries * entryBytes)))
     this.#room = Math.min(Math.floor(loadMax * parts * partEntries), statesMax)
     this.#mask = -1 >>> Math.clz32(this.#room)
-    const some = new Int32Array(64 * batchStates * this.#words)
+    const some = new Int32Array((64 * this.#words) << this.#stateBits)
     for (let done = 0; done < this.#first; ) {
       const count = this.#read(done, some.subarray(0, (this.#first - done) * this.#words))
       this.#enter(some, done, count)

@@ -58,9 +58,8 @@ export class KeptTable implements States {
     return wider
   }
 
-  /** Has the latest states leave the memory, if there are so many. To be called where the parents of all states are known. */
-  flush(least: number): void {
-    if (this.index.recent < least) return
+  /** Has the latest states leave the memory. To be called where the parents of all states are known. */
+  flush(): void {
     this.#store.flush()
     this.index.forgetRecent()
   }

@@ -17,6 +17,9 @@ import { RandomPaths } from './random-paths.ts'
 import { judgeSteps, judgeTerminal, PerState, ProgressTimer, progressOf, type Search, type SearchRun } from './search.ts'
 import { StateBlocks } from './state-blocks.ts'
 
+/** The words of a state for which `tuning.windowStates` is meant. */
+const windowWords = 4
+
 export function* bfs(search: Search): SearchRun {
   const { space, judge, findings, limits, journal } = search
   const saved = journal?.saved?.checkpoint ?? null
@@ -66,7 +69,8 @@ export function* bfs(search: Search): SearchRun {
       {
         ...search,
         ...(store && { store }),
-        queue: mayLeave ? (journal.store?.queue ?? null) : null,
+        isOnDisk: mayLeave,
+        queue: journal?.store?.queue ?? null,
         orbits,
         workers: workersWithin(limits.memoryMax, workers),
         found: (found, state) => findings.states(found, levels.length + 1, { state }),
@@ -75,11 +79,14 @@ export function* bfs(search: Search): SearchRun {
       limits.reserve,
     )
 
-  /** Has the states stay in the journal where the compiled loop does not see to that. */
-  const leave = (): void => {
-    if (!mayLeave || orbits !== null || !(space.table instanceof StateTable) || !store) return
+  /** Where the compiled loop does not see to it, has states stay in the journal once they take some room. */
+  const leave = (count: number): void => {
+    const { table } = space
+    const fills = (states: number): boolean => states * table.layout.words >= windowWords * tuning.windowStates
+    if (table instanceof KeptTable && fills(table.index.recent)) table.flush()
+    if (!(table instanceof StateTable) || !fills(count) || !store) return
     store.flush()
-    space.moveTo(new KeptTable(space.table.layout.wider(), store, limits.reserve))
+    space.moveTo(new KeptTable(table.layout.wider(), store, limits.reserve))
   }
 
   const save = (): void => {
@@ -95,7 +102,7 @@ export function* bfs(search: Search): SearchRun {
   if (journal?.saved)
     recorder?.restore(journal.saved, () => {
       if (mayLeave && isCompilable && recorder.states.size >= tuning.from) compiled = compile()
-      if (recorder.states.size >= tuning.windowStates) leave()
+      if (mayLeave) leave(recorder.states.size)
       return space.table.size > 0
     })
   let levelEnd = levels.reduce((sum, states) => sum + states, 0)
@@ -139,8 +146,7 @@ export function* bfs(search: Search): SearchRun {
         compiled = compile()
         mayCompile = false
       }
-      if (size >= tuning.windowStates) leave()
-      if (space.table instanceof KeptTable) space.table.flush(tuning.windowStates)
+      if (mayLeave) leave(size)
       done = compiled?.run(head, levelEnd, Math.min(findings.enoughAt, limits.maxStates + 1)) ?? 0
       if (done > 0) continue
       expand(head, depth)

@@ -2,6 +2,8 @@
  * What a breadth-first search needs to be gone on with in another process: its states as they were found, level by level, and what it had come to
  * at the end of a level. Where this is kept is up to whoever gives the search a journal. Where the states can be read back, they need not stay in memory.
  */
+import { isOutOfMemory } from '../../core/budget.ts'
+import { badOption } from '../../core/errors.ts'
 import type { ActionCall } from '../engine/action-table.ts'
 import type { Space } from '../engine/space.ts'
 import type { Program } from '../language/program.ts'
@@ -73,7 +75,12 @@ export class JournalRecorder {
 
   /** Brings a search that has not begun to where the journal ends. `leave` has the states stay there, and says whether that is possible. */
   restore({ checkpoint, states }: NonNullable<Journal['saved']>, leave: () => boolean): void {
-    this.states.restore(states, leave)
+    try {
+      this.states.restore(states, leave)
+    } catch (error) {
+      if (!isOutOfMemory(error)) throw error
+      throw badOption('the saved states need more memory than the search may take; raise the limit on memory, or go on where there is more')
+    }
     this.#last = performance.now()
     restoreCounts(this.#search, checkpoint)
   }

@@ -64,3 +64,10 @@ it.each([
   expect(cutShort.length).toBeGreaterThan(3)
   for (const { verdict, properties } of cutShort) expect([verdict, properties['begins']?.trace?.steps.length]).toEqual(['inconclusive', 1])
 })
+
+it('says so where there is no memory for the states that were saved', () => {
+  const journal = new KeptSearch(true)
+  check(words, { journal })
+  refuseAfter(0)
+  expect(() => check(words, { journal })).toThrow('the saved states need more memory than the search may take')
+})

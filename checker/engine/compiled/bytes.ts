@@ -1,4 +1,4 @@
-/** The search in WebAssembly, for states of so many words. `npm run build` writes it, from the source 6c17887b92f63f2eb5968703c641f73a88d6ad632cf258e112e8c9e252f3d1f1. */
+/** The search in WebAssembly, for states of so many words. `npm run build` writes it, from the source 52492698b98e530e06cdb1eaab7ac1b70268a991624ecd73a8d5ca07660b4984. */
 
 /** `assembly/search.ts`, for one thread. */
 export const bytes: Readonly<Record<number, string>> = {

@@ -26,7 +26,8 @@ import { tuning } from './tuning.ts'
 export interface CompiledCheck extends StateCheck {
   /** Where the states are to stay instead of in memory, if they are. */
   readonly store?: StateStore
-  /** If that is on a disk, where sleep sets wait. */
+  readonly isOnDisk: boolean
+  /** Where sleep sets may wait instead of in memory. */
   readonly queue: ByteQueue | null
   /** Needs a store. */
   readonly orbits: KeptOrbits | null
@@ -91,16 +92,12 @@ export class CompiledSearch {
 
   /** Has the states stay in the store from now on, if there is one for them. */
   #leave(options: Pick<KeptOptions, 'questions' | 'reserve'>): KeptStates | null {
-    const { store, queue, space, orbits } = this.#check
+    const { store, isOnDisk, space, orbits } = this.#check
     if (store === undefined) return null
     const { familyOf } = space.machine.values
     const layout = orbits === null ? space.table.layout : new StateLayout({ familyOf, sizes: () => orbits.images.sizes() })
     store.flush()
-    return KeptStates.of(
-      layout,
-      { ...options, store, isOnDisk: queue !== null, orbits },
-      space.table instanceof KeptTable ? space.table.index : null,
-    )
+    return KeptStates.of(layout, { ...options, store, isOnDisk, orbits }, space.table instanceof KeptTable ? space.table.index : null)
   }
 
   /**

@@ -94,7 +94,7 @@ export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
   }
 
   get bytes(): number {
-    return (this.#keys.set?.bytes ?? 0) + this.sleepBytes
+    return this.#keys.set.bytes + this.sleepBytes
   }
 
   get anyState(): number {

@@ -2,6 +2,7 @@
  * What knows the keys of states that are kept elsewhere (`assembly/keys.ts`). Buckets have the keys themselves, and are the faster of the two. An index
  * takes no more memory for wide keys than for narrow ones, but reads from the store.
  */
+import { invariant } from '../../../core/invariant.ts'
 import { KeptIndex } from '../kept-index.ts'
 import type { StateStore } from '../kept-table.ts'
 import type { StateLayout } from '../layout.ts'
@@ -26,7 +27,7 @@ export interface KeysOptions {
 export type KeySet = Buckets | KeptIndex
 
 export interface KnownKeys {
-  readonly set: KeySet | null
+  readonly set: KeySet
   /** What the loop is to be instantiated with. */
   readonly table: FunctionTable
   readonly questions: KeyQuestions
@@ -38,8 +39,12 @@ export interface KnownKeys {
   flushed(): void
 }
 
+function unasked(): never {
+  invariant(false, 'the loop looks into buckets by itself')
+}
+
 export class KeysInBuckets implements KnownKeys {
-  readonly questions: KeyQuestions = { askFetch: () => {}, askKnown: () => false }
+  readonly questions: KeyQuestions = { askFetch: unasked, askKnown: unasked }
   readonly #options: KeysOptions
   readonly set: Buckets
 
@@ -75,22 +80,27 @@ export class KeysInBuckets implements KnownKeys {
 export class KeysByIndex implements KnownKeys {
   readonly table: FunctionTable = functionTable()
   readonly #options: KeysOptions
-  /** Until it begins, the one whose memory is used again. */
-  set: KeptIndex | null
+  #before: KeptIndex | null
+  #index: KeptIndex | null = null
   #words: Int32Array = new Int32Array(0)
 
   constructor(options: KeysOptions, before: KeySet | null) {
     this.#options = options
-    this.set = before instanceof KeptIndex ? before : null
+    this.#before = before instanceof KeptIndex ? before : null
   }
 
   readonly questions: KeyQuestions = {
-    askFetch: (keys, count, apart) => this.set?.fetch(this.#words, keys >>> 2, count, apart >>> 2),
+    askFetch: (keys, count, apart) => this.set.fetch(this.#words, keys >>> 2, count, apart >>> 2),
     askKnown: (key, isKept) => {
-      const index = this.set as KeptIndex
+      const index = this.set
       const { size } = index
       return isKept ? index.put(this.#words, key >>> 2) < size : index.find(this.#words, key >>> 2) >= 0
     },
+  }
+
+  get set(): KeptIndex {
+    invariant(this.#index !== null, 'keys are asked for after they have begun')
+    return this.#index
   }
 
   begin(loop: KeyedLoop): void {
@@ -108,7 +118,8 @@ export class KeysByIndex implements KnownKeys {
       to.set(memory.words.subarray(at, at + count * layout.words))
       return count
     }
-    this.set = new KeptIndex(layout.words, store.size, read, reserve, this.set)
+    this.#index = new KeptIndex(layout.words, store.size, read, reserve, this.#before)
+    this.#before = null
     this.#words = memory.words
     module.isIndexed.value = 1
     for (let done = 0; isBySymmetry && done < store.size; ) {
@@ -118,13 +129,13 @@ export class KeysByIndex implements KnownKeys {
     }
   }
 
-  /** Only a round cannot end halfway where there is no more memory. */
+  /** The index can grow by itself, but running out of memory in the middle of a round would leave states without parents. */
   makeRoom(): void {
-    this.set?.makeRoom(this.set.size + candidatesMax)
+    this.set.makeRoom(this.set.size + candidatesMax)
   }
 
   flushed(): void {
-    this.set?.forgetRecent()
+    this.set.forgetRecent()
   }
 }
 

@@ -1,7 +1,7 @@
 /**
  * The states by number, and an index by hash. The upper bits of a hash tell the place of its entry. An entry is a number plus 1, and above it the lower bits
- * of the hash. Where states are kept elsewhere (`KEPT`), there are only those that are expanded next and those that were found last, and `visited.ts`
- * knows the others, by their keys (`keys.ts`).
+ * of the hash. Where states are kept elsewhere (`KEPT`), there are only those that are expanded next and those that were found last; the others
+ * are known by their keys (`keys.ts`).
  */
 
 import { isBySymmetry } from './forms'
