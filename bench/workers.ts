@@ -18,9 +18,14 @@ export interface WorkersFigures {
   /** What two threads get done, as a share of what these do: the median, and that of each turn. */
   readonly share: number
   readonly shares: readonly number[]
+  /** Of each turn: the longer of the times from core to core, before and after the two threads. */
+  readonly latenciesNs: readonly number[]
   /** Steal time in all turns. It costs two threads more than two searches, since one holds up the other. */
   readonly stolenSeconds: number | null
 }
+
+/** Cores that share a cache answer each other sooner. */
+const sharedCacheNs = 130
 
 export async function benchWorkers(smoke: boolean, turns: number = smoke ? 1 : 9): Promise<WorkersFigures[]> {
   const figures: WorkersFigures[] = []
@@ -32,11 +37,17 @@ export async function benchWorkers(smoke: boolean, turns: number = smoke ? 1 : 9
       threads.map(({ workers, seconds, cpuSeconds }) => [title, `${workers}`, seconds.toFixed(2), cpuSeconds.toFixed(2)]),
     ),
   )
-  for (const { title, pairSeconds, share, shares, stolenSeconds } of figures) {
+  for (const { title, pairSeconds, share, shares, latenciesNs, stolenSeconds } of figures) {
     const range = `${Math.min(...shares).toFixed(2)} to ${Math.max(...shares).toFixed(2)}`
     console.log(
       `${title}: two searches at once take ${pairSeconds.toFixed(2)} s; two workers get ${share.toFixed(2)} of that done (${range}).`,
     )
+    const near = shares.filter((_, turn) => (latenciesNs[turn] as number) < sharedCacheNs)
+    const far = shares.filter((_, turn) => (latenciesNs[turn] as number) >= sharedCacheNs)
+    if (near.length > 0 && far.length > 0)
+      console.log(
+        `  ${median(near).toFixed(2)} in the ${near.length} turns in which the cores shared a cache, ${median(far).toFixed(2)} in the others.`,
+      )
     if (stolenSeconds) console.log(`  The host took cores away for ${stolenSeconds.toFixed(1)} s in all (steal time).`)
   }
   return figures
@@ -49,9 +60,14 @@ async function measure(workload: string, smoke: boolean, turns: number): Promise
   const argsOf = (workers: number): string[] => [workload, 'engine', `${smoke}`, `${workers}`]
   const runs: Measurement[][] = counts.map(() => [])
   const pairs: number[] = []
+  const latenciesNs: number[] = []
   const stolenBefore = stolen()
   for (let turn = 0; turn < turns; turn++) {
-    for (const [i, workers] of counts.entries()) runs[i]?.push(child('measure.ts', argsOf(workers)))
+    for (const [i, workers] of counts.entries()) {
+      const before = workers === 2 ? latency() : null
+      runs[i]?.push(child('measure.ts', argsOf(workers)))
+      if (before !== null) latenciesNs.push(Math.max(before, latency()))
+    }
     const [one, other] = await Promise.all([
       childLater<Measurement>('measure.ts', argsOf(1)),
       childLater<Measurement>('measure.ts', argsOf(1)),
@@ -65,7 +81,12 @@ async function measure(workload: string, smoke: boolean, turns: number): Promise
     cpuSeconds: median(each.map(({ cpuSeconds }) => cpuSeconds)),
   }))
   const stolenSeconds = stolenBefore === null ? null : (stolen() as number) - stolenBefore
-  return { title, threads, pairSeconds: median(pairs), share: median(shares), shares, stolenSeconds }
+  return { title, threads, pairSeconds: median(pairs), share: median(shares), shares, latenciesNs, stolenSeconds }
+}
+
+/** Threads on one core would wait for each other's turn. */
+function latency(): number {
+  return availableParallelism() > 1 ? child('core-latency.ts', []) : 0
 }
 
 /** Seconds of steal time since the machine started, where Linux tells them. */
