@@ -137,7 +137,8 @@ function searchOf(instance: Program, options: CheckOptions): Search {
   const space = new Space(machine, bounds.reserve)
   const strategy = options.strategy ?? 'bfs'
   const alikeBy = strategy === 'bfs' ? instance.alikeBy : null
-  if (alikeBy !== null) space.moveTo(new FormTable(new LikenessForms(machine, space.boundary, alikeBy), space.table.layout, bounds.reserve))
+  if (alikeBy !== null)
+    space.moveTo(FormTable.inMemory(new LikenessForms(machine, space.boundary, alikeBy), space.table.layout, bounds.reserve))
   return {
     initial,
     space,

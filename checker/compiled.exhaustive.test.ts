@@ -66,6 +66,8 @@ const settings = [
   { ...always, ...byIndex, roundStates: 3, hasSleepSets: true, isLeft: true },
   // They are there already when the loop takes over.
   { ...always, ...byIndex, from: 20, roundStates: 7, hasSleepSets: true, isLeft: true },
+  // Threads share them until they take too much room.
+  { ...together, workers: 2, roundStates: 3, hasSleepSets: true, windowStates: 1, sharedBytesMax: 500, isLeft: true },
   { ...together, workers: 2, roundStates: 3, hasSleepSets: true },
   { ...together, workers: 2, roundStates: 3, hasSleepSets: true, sleepBytesMin: 64 },
   { ...byOthers, workers: 3, roundStates: 1, hasSleepSets: true },

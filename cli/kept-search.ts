@@ -90,19 +90,18 @@ function identityOf({ instance, loaded, request }: Searched): Kept['of'] {
 }
 
 /**
- * The most bytes that states of three words take, where they stay on the disk, where they do not, and with their forms beside them. The first has a half on
- * top for what is remembered of the model.
+ * The most bytes of a state of three words: in memory if it is left on the disk, in memory if not, and on the disk. The first has a half on top for what
+ * is remembered of the model.
  */
-const perState = { left: 12, inMemory: 32, withForms: 80, onDisk: 20 }
+const perState = { left: 12, inMemory: 32, onDisk: 20 }
 
 /** How far memory and disk will reach at least, as far as one can tell before there is any state. */
 function roomText(path: string, { instance, request }: Searched): string {
-  const isLeft = canLeaveStates(instance, request.workers)
   const free = Math.max(0, memoryLimit(request) - memoryUsage.rss())
-  const inMemory = free / (request.symmetry === true ? perState.withForms : isLeft ? perState.left : perState.inMemory)
+  const inMemory = free / (canLeaveStates(instance) ? perState.left : perState.inMemory)
   const { bavail, bsize } = statfsSync(path)
   const rounded = (states: number): string => counted(Number(Math.floor(states).toPrecision(2)))
-  return `room for at least ${rounded(Math.min(inMemory, statesMax))} states in memory, and ${rounded((bavail * bsize) / perState.onDisk)} on the disk`
+  return `room for at least ${rounded(Math.min(inMemory, statesMax))} states in memory, and ${rounded((bavail * bsize) / perState.onDisk)} on the disk, at up to 96 bits a state`
 }
 
 function soFar({ levels }: Checkpoint): string {

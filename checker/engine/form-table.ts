@@ -3,7 +3,7 @@
  * the model lead to, and so are the paths between them.
  */
 import type { StateLayout } from './layout.ts'
-import { type States, StateTable } from './state-table.ts'
+import { type StateList, type States, StateTable } from './state-table.ts'
 
 /** What states that are alike have in common. */
 export interface Forms {
@@ -19,20 +19,26 @@ export class FormTable implements States {
   represented = 0
   readonly memoBytes = 0
   readonly #forms: Forms
-  readonly #states: StateTable
+  readonly #states: StateList
   /** The forms of the states, under the same numbers. */
-  readonly #known: StateTable
+  readonly #known: StateList & Pick<States, 'find'>
   readonly #values: Int32Array
   #form: Int32Array
   /** The words of the state whose form is packed. */
   #packed: Int32Array = new Int32Array(0)
+  /** For how many states that form stands. The table of forms may make others before it is needed. */
+  #alike = 0
 
-  constructor(forms: Forms, layout: StateLayout, reserve: (bytes: number) => void) {
+  protected constructor(forms: Forms, states: StateList, known: StateList & Pick<States, 'find'>) {
     this.#forms = forms
-    this.#states = new StateTable(layout, reserve)
-    this.#known = new StateTable(forms.layout, reserve)
-    this.#values = new Int32Array(layout.wordOf.length)
-    this.#form = new Int32Array(this.#known.layout.words)
+    this.#states = states
+    this.#known = known
+    this.#values = new Int32Array(states.layout.wordOf.length)
+    this.#form = new Int32Array(known.layout.words)
+  }
+
+  static inMemory(forms: Forms, layout: StateLayout, reserve: (bytes: number) => void): FormTable {
+    return new FormTable(forms, new StateTable(layout, reserve), new StateTable(forms.layout, reserve))
   }
 
   get layout(): StateLayout {
@@ -54,7 +60,7 @@ export class FormTable implements States {
     const form = this.#known.put(this.#form)
     if (this.#known.size > size) {
       this.#states.put(words)
-      this.represented += this.#forms.size
+      this.represented += this.#alike
     }
     return form
   }
@@ -80,8 +86,11 @@ export class FormTable implements States {
     // Whoever has not found a state often puts it next.
     if (this.#isPacked(words)) return
     this.layout.unpack(words, this.#values)
-    const form = this.#forms.formOf(this.#values)
+    let form = this.#forms.formOf(this.#values)
+    this.#alike = this.#forms.size
     if (!this.#known.layout.holds(form)) {
+      // Widening may make other forms in its place.
+      form = form.slice()
       this.#known.widen()
       this.#form = new Int32Array(this.#known.layout.words)
     }

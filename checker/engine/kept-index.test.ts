@@ -2,7 +2,8 @@ import { afterEach, expect, it, vi } from 'vitest'
 import { hashPair } from '../../core/pair-table.ts'
 import { seeded } from '../../core/random.ts'
 import { setForTest } from '../testing/settings.ts'
-import { KeptIndex, paging } from './kept-index.ts'
+import { KeptIndex } from './kept-index.ts'
+import { paging } from './kept-pages.ts'
 
 vi.mock('../../core/pair-table.ts', { spy: true })
 afterEach(() => {
@@ -36,11 +37,11 @@ function filled(words: number, values: number, count: number, pages = 4): { inde
     }
     if (index.put(state, 0) !== numbers.get(key)) wrong++
     const any = random(numbers.size)
-    index.get(any, got)
+    index.states.get(any, got)
     if (numbers.get(got.join()) !== any) wrong++
     if (random(300) > 0) continue
     stored = numbers.size
-    if (random(20) > 0) index.forgetRecent()
+    if (random(20) > 0) index.states.forgetRecent()
     else index = new KeptIndex(words, stored, read, () => {}, index)
   }
   return { index, wrong }

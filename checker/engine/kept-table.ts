@@ -14,14 +14,14 @@ export interface StateStore {
 }
 
 export class KeptTable implements States {
-  readonly layout: StateLayout
+  layout: StateLayout
   readonly memoBytes = 0
-  readonly index: KeptIndex
+  index: KeptIndex
   readonly #store: StateStore
   readonly #reserve: (bytes: number) => void
 
   /** Has the states that the store has. */
-  constructor(layout: StateLayout, store: StateStore, reserve: (bytes: number) => void, before: KeptIndex | null = null) {
+  constructor(layout: StateLayout, store: StateStore, reserve: (bytes: number) => void, before: KeptIndex | null) {
     this.layout = layout
     this.#store = store
     this.#reserve = reserve
@@ -45,22 +45,24 @@ export class KeptTable implements States {
   }
 
   get(id: number, words: Int32Array): void {
-    this.index.get(id, words)
+    this.index.states.get(id, words)
   }
 
   copy(from: number, to: Int32Array): void {
-    for (let at = 0; at < to.length; at += this.layout.words) this.index.get(from++, to, at)
+    this.index.states.copy(from, to)
   }
 
-  widen(): States {
+  widen(): this {
     const wider = new KeptTable(this.layout.wider(), this.#store, this.#reserve, this.index)
     copyStates(this, wider, wider.size)
-    return wider
+    this.layout = wider.layout
+    this.index = wider.index
+    return this
   }
 
   /** Has the latest states leave the memory. To be called where the parents of all states are known. */
   flush(): void {
     this.#store.flush()
-    this.index.forgetRecent()
+    this.index.states.forgetRecent()
   }
 }

@@ -37,6 +37,11 @@ export interface States {
   widen(): States
 }
 
+/** States that are only added, and read by their numbers. */
+export interface StateList extends Pick<States, 'layout' | 'size' | 'bytes' | 'put' | 'get'> {
+  widen(): this
+}
+
 export class StateTable implements States {
   layout: StateLayout
   readonly memoBytes = 0
@@ -138,7 +143,7 @@ function unfold(tables: readonly PairTable[], leaves: number, fold: Int32Array, 
 }
 
 /** Adds states to another table, from this number on. */
-export function copyStates(from: States, to: States, first: number = 0): void {
+export function copyStates(from: Pick<States, 'layout' | 'size' | 'get'>, to: Pick<States, 'layout' | 'put'>, first: number = 0): void {
   const before = new Int32Array(from.layout.words)
   const after = new Int32Array(to.layout.words)
   const values = new Int32Array(from.layout.wordOf.length)

@@ -5,13 +5,15 @@
 import { isOutOfMemory } from '../../core/budget.ts'
 import { CompiledSearch } from '../engine/compiled/compiled-search.ts'
 import { workersWithin } from '../engine/compiled/helpers.ts'
+import { KeptStates } from '../engine/compiled/kept-states.ts'
 import { tuning } from '../engine/compiled/tuning.ts'
+import { isKept } from '../engine/kept-form-table.ts'
 import { KeptTable } from '../engine/kept-table.ts'
 import { StateTable } from '../engine/state-table.ts'
 import { GrowthWatch } from '../growth.ts'
 import type { Limit } from '../result.ts'
 import { HeldStates } from './held-states.ts'
-import { canLeaveStates, JournalRecorder } from './journal.ts'
+import { bytesBeforeLeaving, canLeaveStates, JournalRecorder } from './journal.ts'
 import { statesExpected } from './outlook.ts'
 import { RandomPaths } from './random-paths.ts'
 import { judgeSteps, judgeTerminal, PerState, ProgressTimer, progressOf, type Search, type SearchRun } from './search.ts'
@@ -19,6 +21,8 @@ import { StateBlocks } from './state-blocks.ts'
 
 /** The words of a state for which `tuning.windowStates` is meant. */
 const windowWords = 4
+/** What each word of a state takes in memory at most, with its share of the index and of the parent. */
+const bytesPerWord = 12
 
 export function* bfs(search: Search): SearchRun {
   const { space, judge, findings, limits, journal } = search
@@ -58,35 +62,48 @@ export function* bfs(search: Search): SearchRun {
   }
 
   const orbits = search.reduction?.orbits ?? null
-  const workers = orbits === null ? (search.workers ?? 1) : 1
+  const workers = search.reduction === undefined ? workersWithin(limits.memoryMax, search.workers ?? 1) : 1
+  let workersUsed = 1
   // The compiled loop knows orbits only as it knows states that are kept elsewhere, and nothing of other states that are alike.
   const held = orbits !== null && journal === undefined ? new HeldStates() : null
-  const mayLeave = journal?.store !== undefined && canLeaveStates(space.machine.program, workers)
+  const mayLeave = journal?.store !== undefined && canLeaveStates(space.machine.program)
+  const wordsMax = mayLeave ? bytesBeforeLeaving(workers, limits.memoryMax) / bytesPerWord : Number.POSITIVE_INFINITY
+  let isOnDisk = false
   const store = mayLeave ? recorder?.states : held && new StateBlocks(space, parents, held)
   const isCompilable = orbits === null ? space.table instanceof StateTable : store !== null
   const compile = (): CompiledSearch | null =>
     CompiledSearch.of(
       {
         ...search,
-        ...(store && { store }),
-        isOnDisk: mayLeave,
+        ...(store && (isOnDisk || held !== null) && { store }),
+        isOnDisk,
         queue: journal?.store?.queue ?? null,
         orbits,
-        workers: workersWithin(limits.memoryMax, workers),
+        workers: isOnDisk ? 1 : workers,
         found: (found, state) => findings.states(found, levels.length + 1, { state }),
         discovered: (first, of) => parents.setAll(first, of),
       },
       limits.reserve,
     )
 
+  const endCompiled = (): void => {
+    if (compiled === null) return
+    compiled.end()
+    generated += compiled.generated
+    terminal += compiled.terminal
+    workersUsed = Math.max(workersUsed, compiled.workers)
+    compiled = null
+  }
+
   /** Where the compiled loop does not see to it, has states stay in the journal once they take some room. */
   const leave = (count: number): void => {
     const { table } = space
     const fills = (states: number): boolean => states * table.layout.words >= windowWords * tuning.windowStates
-    if (table instanceof KeptTable && fills(table.index.recent)) table.flush()
-    if (!(table instanceof StateTable) || !fills(count) || !store) return
+    if (isKept(table) && fills(table.index.states.recent)) table.flush()
+    if (isKept(table) || table instanceof KeptStates || !fills(count) || !store) return
     store.flush()
-    space.moveTo(new KeptTable(table.layout.wider(), store, limits.reserve))
+    const layout = table.layout.wider()
+    space.moveTo(search.reduction?.table(layout, store) ?? new KeptTable(layout, store, limits.reserve, null))
   }
 
   const save = (): void => {
@@ -101,8 +118,10 @@ export function* bfs(search: Search): SearchRun {
 
   if (journal?.saved)
     recorder?.restore(journal.saved, () => {
-      if (mayLeave && isCompilable && recorder.states.size >= tuning.from) compiled = compile()
-      if (mayLeave) leave(recorder.states.size)
+      const { size } = recorder.states
+      isOnDisk = size * space.table.layout.wider().words >= wordsMax
+      if (isOnDisk && isCompilable && size >= tuning.from) compiled = compile()
+      if (isOnDisk) leave(size)
       return space.table.size > 0
     })
   let levelEnd = levels.reduce((sum, states) => sum + states, 0)
@@ -142,11 +161,16 @@ export function* bfs(search: Search): SearchRun {
         limit = limits.exceeded() ?? limit
       }
       if (limit !== null) break
+      if (!isOnDisk && size * space.table.layout.words >= wordsMax) {
+        isOnDisk = true
+        mayCompile = isCompilable
+        endCompiled()
+      }
       if (mayCompile && CompiledSearch.pays(space)) {
         compiled = compile()
         mayCompile = false
       }
-      if (mayLeave) leave(size)
+      if (isOnDisk) leave(size)
       done = compiled?.run(head, levelEnd, Math.min(findings.enoughAt, limits.maxStates + 1)) ?? 0
       if (done > 0) continue
       expand(head, depth)
@@ -158,18 +182,18 @@ export function* bfs(search: Search): SearchRun {
     if (!isOutOfMemory(error)) throw error
     limit = 'memory'
   } finally {
-    compiled?.end()
+    endCompiled()
   }
   const { size } = space.table
   if (size > levelEnd) levels.push(size - levelEnd)
   return {
     limit,
-    generated: generated + (compiled?.generated ?? 0),
+    generated,
     depth: levels.length,
     levels,
-    terminal: terminal + (compiled?.terminal ?? 0),
+    terminal,
     walks: null,
-    workers: compiled?.workers ?? 1,
+    workers: workersUsed,
     earlier,
     guarantee: null,
     parents,

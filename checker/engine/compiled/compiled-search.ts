@@ -8,7 +8,8 @@
  * that changes nothing.
  */
 import { invariant } from '../../../core/invariant.ts'
-import { KeptTable, type StateStore } from '../kept-table.ts'
+import { isKept } from '../kept-form-table.ts'
+import type { StateStore } from '../kept-table.ts'
 import { StateLayout } from '../layout.ts'
 import { outside, type Space } from '../space.ts'
 import type { States } from '../state-table.ts'
@@ -97,7 +98,7 @@ export class CompiledSearch {
     const { familyOf } = space.machine.values
     const layout = orbits === null ? space.table.layout : new StateLayout({ familyOf, sizes: () => orbits.images.sizes() })
     store.flush()
-    return KeptStates.of(layout, { ...options, store, isOnDisk, orbits }, space.table instanceof KeptTable ? space.table.index : null)
+    return KeptStates.of(layout, { ...options, store, isOnDisk, orbits }, isKept(space.table) ? space.table.index : null)
   }
 
   /**
@@ -182,6 +183,8 @@ export class CompiledSearch {
 
   end(): void {
     this.#helpers?.end()
+    // The states outlive them, and must not wait for them to make an index.
+    this.#helpers = null
     this.addCounts()
   }
 

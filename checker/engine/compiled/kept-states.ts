@@ -1,6 +1,6 @@
 /**
  * The states of a search that are kept elsewhere, such as on a disk. In memory are those that are expanded next, those that were found last, and for each of
- * all states what tells that it is known (`known-keys.ts`). In a search by symmetry, that is the form of its orbit.
+ * all states what tells that it is known (`kept-keys.ts`). In a search by symmetry, that is the form of its orbit.
  */
 import { KeptIndex } from '../kept-index.ts'
 import { KeptTable, type StateStore } from '../kept-table.ts'
@@ -11,7 +11,7 @@ import type { SymmetryCheck } from '../symmetry/symmetry-check.ts'
 import { Buckets } from './buckets.ts'
 import { LoopStates } from './compiled-states.ts'
 import { ImageTables } from './image-tables.ts'
-import { type KeyedLoop, type KeySet, KeysByIndex, KeysInBuckets, type KnownKeys } from './known-keys.ts'
+import { type KeptKeys, type KeyedLoop, type KeySet, KeysByIndex, KeysInBuckets } from './kept-keys.ts'
 import { type KeptPlaces, keptMemory } from './memory.ts'
 import { type EngineQuestions, instantiate, type KeptExports, type KeptQuestions, moduleFor, webAssembly } from './module.ts'
 import { tuning } from './tuning.ts'
@@ -21,8 +21,8 @@ export interface KeptOrbits {
   readonly images: Images
   /** `null` where the model is known to be symmetric. */
   readonly check: SymmetryCheck | null
-  /** An empty table that does the same without the loop. */
-  plain(layout: StateLayout): States
+  /** A table that does the same without the loop, see `Reduction`. */
+  table(layout: StateLayout, store: StateStore | null, before: KeptIndex | null): States
 }
 
 export interface KeptOptions {
@@ -46,14 +46,14 @@ const nothing: Reach = { from: 0, to: 0, address: 0 }
 export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
   readonly sleepBytesMax: number = Number.POSITIVE_INFINITY
   readonly #options: KeptOptions
-  readonly #keys: KnownKeys
+  readonly #keys: KeptKeys
   #reach = nothing
   /** The first of those that were found last. */
   #first = 0
   #sought = -1
   #soughtWords: Int32Array = new Int32Array(0)
 
-  private constructor(layout: StateLayout, { memory, module }: KeyedLoop, keys: KnownKeys, options: KeptOptions) {
+  private constructor(layout: StateLayout, { memory, module }: KeyedLoop, keys: KeptKeys, options: KeptOptions) {
     super(layout, memory, module)
     this.#options = options
     this.#keys = keys
@@ -153,7 +153,9 @@ export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
   plain(layout: StateLayout = this.layout): States {
     const { orbits, isOnDisk, store, reserve } = this.#options
     const index = this.#keys.set instanceof KeptIndex ? this.#keys.set : null
-    const table = orbits?.plain(layout) ?? (isOnDisk ? new KeptTable(layout, store, reserve, index) : new StateTable(layout, reserve))
+    const table =
+      orbits?.table(layout, isOnDisk ? store : null, index) ??
+      (isOnDisk ? new KeptTable(layout, store, reserve, index) : new StateTable(layout, reserve))
     copyStates(this, table, table.size)
     return table
   }

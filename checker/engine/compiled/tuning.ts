@@ -20,6 +20,7 @@ export const tuning: {
   windowStates: number
   partBuckets: number
   bucketBytesMax: number
+  sharedBytesMax: number
 } = {
   /** With how many states the loop takes over: in a smaller search, it would not make up for its start. */
   from: 20_000,
@@ -54,4 +55,6 @@ export const tuning: {
   partBuckets: 2 ** 21,
   /** States on a disk that would take more bytes than these in the buckets have an index instead. */
   bucketBytesMax: 8,
+  /** Threads share states that take so many bytes at most, where these could stay on a disk: not many more fit into the memory of the loop. */
+  sharedBytesMax: 3 * 2 ** 30,
 }

@@ -13,6 +13,7 @@ import { byIndex, checkInParts, foundIn } from '../../testing/kept-search.ts'
 import { randomSymmetricModel } from '../../testing/random-symmetric-model.ts'
 import { KeptStates } from '../compiled/kept-states.ts'
 import { tuning } from '../compiled/tuning.ts'
+import { KeptFormTable } from '../kept-form-table.ts'
 
 const usual = { ...tuning }
 afterEach(() => {
@@ -53,6 +54,8 @@ it.each([
   ['in the compiled loop', { ...always, from: 5, windowStates: 2 }, true],
   ['with forms that are known by an index', { ...always, ...byIndex, from: 5 }, true],
   ['in JavaScript', inJavaScript, true],
+  ['in JavaScript, with states that stay in the journal', { ...inJavaScript, windowStates: 1 }, true],
+  ['with states that are there before the loop takes over', { ...always, from: 20, windowStates: 1 }, true],
   ['from a journal that cannot be read again', { ...always, from: 5, windowStates: 2 }, false],
 ])('goes on with a search by symmetry to the same end: %s', (_, setting, hasStore) => {
   fc.assert(
@@ -89,6 +92,13 @@ it('hands the orbits back where states outgrow the loop', () => {
   const found = tuned(always, () => check(clocks, { symmetry: true }))
   expect(handedBack).toHaveBeenCalledOnce()
   expect(found.symmetry?.states).toBe(check(clocks).distinct)
+  expect(same(found)).toEqual(same(tuned(inJavaScript, () => check(clocks, { symmetry: true }))))
+})
+
+it('leaves them in the journal meanwhile', () => {
+  const flushed = vi.spyOn(KeptFormTable.prototype, 'flush')
+  const found = tuned({ ...always, windowStates: 1 }, () => checkInParts(clocks, { symmetry: true }, [], true))
+  expect(flushed).toHaveBeenCalled()
   expect(same(found)).toEqual(same(tuned(inJavaScript, () => check(clocks, { symmetry: true }))))
 })
 

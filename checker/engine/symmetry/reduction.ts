@@ -4,6 +4,9 @@ import { isLiveness } from '../../language/properties.ts'
 import type { Strategy } from '../../trace.ts'
 import type { KeptOrbits } from '../compiled/kept-states.ts'
 import { FormTable } from '../form-table.ts'
+import { KeptFormTable } from '../kept-form-table.ts'
+import type { KeptIndex } from '../kept-index.ts'
+import type { StateStore } from '../kept-table.ts'
 import type { StateLayout } from '../layout.ts'
 import type { Space } from '../space.ts'
 import { Exchanges } from './exchanges.ts'
@@ -27,8 +30,8 @@ export class Reduction {
     this.#check = exchanges.symmetry.isCertain === true ? null : new SymmetryCheck(space.machine, exchanges)
     if (this.#check !== null) space.beyond = []
     const images = Images.of(exchanges, space.machine.values)
-    this.orbits = images && { images, check: this.#check, plain: (layout) => this.#table(layout) }
-    space.moveTo(this.#table(space.table.layout))
+    this.orbits = images && { images, check: this.#check, table: (...args) => this.table(...args) }
+    space.moveTo(this.table(space.table.layout))
   }
 
   /**
@@ -91,7 +94,14 @@ export class Reduction {
     for (const state of this.#space.beyond ?? []) this.#check?.checkCut(state)
   }
 
-  #table(layout: StateLayout): FormTable {
-    return new FormTable(new Orbits(this.#exchanges, this.#space.machine.values, layout.wider()), layout, this.#reserve)
+  /**
+   * A table of orbits without the compiled loop: an empty one, or one of the states that a store has.
+   * @param before whose memory is used again
+   */
+  table(layout: StateLayout, store: StateStore | null = null, before: KeptIndex | null = null): FormTable {
+    const forms = new Orbits(this.#exchanges, this.#space.machine.values, layout.wider())
+    return store === null
+      ? FormTable.inMemory(forms, layout, this.#reserve)
+      : new KeptFormTable(forms, layout, store, this.#reserve, before)
   }
 }

@@ -26,7 +26,7 @@ export interface KeysOptions {
 /** Has nearly all the memory, which is used again where states are packed anew. */
 export type KeySet = Buckets | KeptIndex
 
-export interface KnownKeys {
+export interface KeptKeys {
   readonly set: KeySet
   /** What the loop is to be instantiated with. */
   readonly table: FunctionTable
@@ -43,7 +43,7 @@ function unasked(): never {
   invariant(false, 'the loop looks into buckets by itself')
 }
 
-export class KeysInBuckets implements KnownKeys {
+export class KeysInBuckets implements KeptKeys {
   readonly questions: KeyQuestions = { askFetch: unasked, askKnown: unasked }
   readonly #options: KeysOptions
   readonly set: Buckets
@@ -77,7 +77,7 @@ export class KeysInBuckets implements KnownKeys {
   flushed(): void {}
 }
 
-export class KeysByIndex implements KnownKeys {
+export class KeysByIndex implements KeptKeys {
   readonly table: FunctionTable = functionTable()
   readonly #options: KeysOptions
   #before: KeptIndex | null
@@ -135,7 +135,7 @@ export class KeysByIndex implements KnownKeys {
   }
 
   flushed(): void {
-    this.set.forgetRecent()
+    this.set.states.forgetRecent()
   }
 }
 
