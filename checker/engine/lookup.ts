@@ -14,7 +14,8 @@ const bitsMax = 18
 
 /** Tests set these lower, to see small models remembered by parts. */
 export const parting: { leaves: number; missesPerReview: number } = {
-  leaves: 512,
+  /** More slow down the start of a search, while other threads wait. Fewer cost `raft-membership` time and memory. */
+  leaves: 128,
   /** Many, since in a young search most combinations of slots are new, also those that will come again. */
   missesPerReview: 2 ** 14,
 }
