@@ -109,9 +109,10 @@ export class CompiledSearch {
   run(head: number, end: number, sizeMax: number): number {
     const states = this.#ready()
     if (states === null) return 0
-    const threads = this.#helpersAt(head, states) === null ? 0 : this.workers
+    const team = this.#helpersAt(head, states)
+    const threads = team === null ? 0 : this.workers
     // At the same states for any number of threads, since longer slices would leave the index less room, and make it grow more often.
-    const tidyAt = this.#sleepOf(states).tidy(head)
+    const tidyAt = this.#sleepOf(states).tidy(head, team ?? states.module)
     const to = Math.min(end, tidyAt, head + Math.max(threads * sliceStates.each, sliceStates.alone))
     const most = Math.min(sizeMax, 2 ** 32 - 1)
     this.#hasFound = false

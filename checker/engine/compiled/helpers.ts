@@ -24,7 +24,7 @@ const looks = 2000
  * By then the others have run out of places and sleep, too, and so on in turn.
  */
 const awakeMs = 20
-/** States that would have to move in more steps than these are moved by one thread. */
+/** Bytes that would have to move in more steps than these are moved by one thread. */
 const movesMax = 16
 
 /** How many of the threads that are asked for may take part in a search with so much memory. */
@@ -197,13 +197,14 @@ export class Helpers implements IndexWork {
   }
 
   move(to: number, from: number, bytes: number): void {
-    const by = to - from
+    const by = Math.abs(to - from)
     if (bytes > movesMax * by) this.#module.move(to, from, bytes)
-    // From the end, as far at a time as none of them is overwritten.
+    // From the end that they move towards, as many at a time as none of them is overwritten.
     else
-      for (let end = bytes; end > 0; end -= by) {
-        const start = Math.max(0, end - by)
-        this.#module.openMoving(to + start, from + start, end - start)
+      for (let done = 0; done < bytes; done += by) {
+        const some = Math.min(by, bytes - done)
+        const start = to < from ? done : bytes - done - some
+        this.#module.openMoving(to + start, from + start, some)
         this.#finish()
       }
   }

@@ -1,12 +1,15 @@
 /** The room for the sleep sets of the states that wait to be expanded. They are a queue: the loop reads at its front and writes at its end. */
 import type { LoopStates } from './compiled-states.ts'
 import type { Places } from './memory.ts'
+import type { IndexWork } from './module.ts'
 import { tuning } from './tuning.ts'
 
 /** The queue is moved back when the sets of this share of all states have been read, and at least so many. */
 const read = { share: 1 / 24, least: 2 ** 14 }
 /** Instead of the first state that has a sleep set. */
 const none = -1
+
+type Mover = Pick<IndexWork, 'move'>
 
 export abstract class SleepSets {
   protected readonly states: LoopStates
@@ -26,9 +29,10 @@ export abstract class SleepSets {
   /**
    * Uses the room again of those that were read or dropped. No other thread may be at work.
    * @param head the next state to be expanded
+   * @param mover this thread, or all of them
    * @returns the state at which it is time for that again
    */
-  abstract tidy(head: number): number
+  abstract tidy(head: number, mover: Mover): number
 
   /** They are lost where the memory has grown. */
   isFor(states: LoopStates): boolean {
@@ -62,7 +66,7 @@ export class HeldSleepSets extends SleepSets {
     states.sleepBytes = Math.max(states.sleepBytes, (states.module.asleepNext.value >>> 0) - this.places.sleep)
   }
 
-  tidy(head: number): number {
+  tidy(head: number, mover: Mover): number {
     const { module, size } = this.states
     this.measure()
     if (this.areDropped) this.begin()
@@ -70,7 +74,7 @@ export class HeldSleepSets extends SleepSets {
     const { sleep } = this.places
     const front = module.asleep.value >>> 0
     const waiting = (module.asleepNext.value >>> 0) - front
-    module.move(sleep, front, waiting)
+    mover.move(sleep, front, waiting)
     module.asleep.value = sleep
     module.asleepNext.value = sleep + waiting
     this.#tidyAt = head + Math.max(read.least, Math.ceil(read.share * size))

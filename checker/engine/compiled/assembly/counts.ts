@@ -44,17 +44,18 @@ export function countIn(actions: usize, lists: usize): void {
 
 /** Counts lists that were the answer for one state, and the actions that are enabled in it. */
 function use(from: usize, to: usize): void {
+  const own = SHARED ? counters : 0
   if (actionWords === 1) {
     let actions: u32 = 0
     for (let at = from; at < to; at += 4) {
       const list = load<usize>(at)
-      countUse(list)
+      countUse(list, own)
       actions |= load<u32>(list, LIST)
     }
     countActions(actions)
     return
   }
-  for (let at = from; at < to; at += 4) countUse(load<usize>(at))
+  for (let at = from; at < to; at += 4) countUse(load<usize>(at), own)
   for (let word: u32 = 0; word < actionWords; word++) {
     let actions: u32 = 0
     for (let at = from; at < to; at += 4) actions |= load<u32>(load<usize>(at) + 4 * word, LIST)
@@ -63,8 +64,8 @@ function use(from: usize, to: usize): void {
 }
 
 /** Not in the list itself: other threads that read it would have to fetch it anew each time. */
-function countUse(list: usize): void {
-  const counter = load<usize>(list) + (SHARED ? counters : 0)
+function countUse(list: usize, own: usize): void {
+  const counter = load<usize>(list) + own
   store<u32>(counter, load<u32>(counter) + 1)
 }
 

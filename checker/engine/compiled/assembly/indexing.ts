@@ -4,6 +4,7 @@
  */
 
 import { after, hashAt, homeOf } from './hashes'
+import { fetchToRead } from './lines'
 import { STATE } from './packed'
 import { scratch } from './places'
 import { entryCount, index, keepLoads, numberAt, size, states, tagOf } from './states'
@@ -87,6 +88,11 @@ function pairsOf(partition: usize, range: u32): usize {
 
 export function emptyRange(range: u32): void {
   memory.fill(index + 4 * <usize>firstOf(range), 0, 4 * <usize>(firstOf(range + 1) - firstOf(range)))
+}
+
+/** Where a batch of so many states has one for every other line of the cache, all lines in order come sooner than those in any order. */
+export function fetchRange(range: u32, batch: u32): void {
+  if (batch >= entryCount / 32) fetchToRead(index + 4 * <usize>firstOf(range), index + 4 * <usize>firstOf(range + 1))
 }
 
 /** Enters what a partition has for a range. Writes no entry of another range. */

@@ -5,6 +5,7 @@
 import { claim, confirm, EMPTY, KNOWN, withdraw } from './claims'
 import { count, countAnew, cut, edge, generated, terminal } from './counts'
 import { CANDIDATE, Expansion, HELD, headAt, PARENT } from './heads'
+import { fetchToWrite } from './lines'
 import { fourthOf, STATE, thirdOf, writeState } from './packed'
 import {
   candidates,
@@ -187,6 +188,8 @@ function claimAll(round: SharedRound, from: usize, to: usize): void {
   const firstWinner = parents + 4 * <usize>round.won
   const shift = ctz(tagOf(1, entryCount))
   let winner = firstWinner
+  // The first thread has read the parents of an earlier round here, and each claim waits for the writes before it.
+  fetchToWrite(winner, winner + 4 * ((to - from) / CANDIDATE))
   for (let candidate = from, number = entryCount + claimOf(from) + 1; candidate < to; candidate += CANDIDATE, number++) {
     const loser = claim(candidate, number, shift)
     if (loser === KNOWN) continue
@@ -264,6 +267,8 @@ export function storeRound(round: SharedRound): void {
   workIn(place)
   countAnew()
   sleepIn(place + SLEEP, place + PLACE, place + WANTED, place + MARKS, round.commuting, round.outcomes)
+  // The first thread has read those of an earlier round here. As bits of one number, a sleep set has 8 bytes.
+  fetchToWrite(place + SLEEP, place + SLEEP + 8 * <usize>round.found)
   let id = round.first
   for (let winner = parents; winner < parents + 4 * <usize>round.won; winner += 4) {
     const at = load<usize>(winner)

@@ -6,7 +6,17 @@
  */
 
 import { addCounts, generated } from './counts'
-import { emptyRange, enterPartition, indexOverflow, OVERFLOW, PARTITION, PARTITION_STATES, RANGES, sortStates } from './indexing'
+import {
+  emptyRange,
+  enterPartition,
+  fetchRange,
+  indexOverflow,
+  OVERFLOW,
+  PARTITION,
+  PARTITION_STATES,
+  RANGES,
+  sortStates,
+} from './indexing'
 import { candidates, heads, PLACE, parents, rounds, scratch, workIn } from './places'
 import {
   abandon,
@@ -344,6 +354,7 @@ function perform(number: u32, place: usize): void {
 
 function enterBatch(range: u32, from: u32, to: u32): void {
   if (from === 0) emptyRange(range)
+  else fetchRange(range, to - from)
   for (let number: u32 = 0; number * PARTITION_STATES < to - from; number++) enterPartition(partitionAt(number), range, overflow())
 }
 
