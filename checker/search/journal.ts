@@ -5,7 +5,6 @@
 import { isOutOfMemory } from '../../core/budget.ts'
 import { badOption } from '../../core/errors.ts'
 import type { ActionCall } from '../engine/action-table.ts'
-import { tuning } from '../engine/compiled/tuning.ts'
 import type { Space } from '../engine/space.ts'
 import type { Program } from '../language/program.ts'
 import { isLiveness } from '../language/properties.ts'
@@ -51,14 +50,6 @@ export interface Journal {
 /** Whether states can stay in a journal. Liveness is decided on a graph of all of them, which takes more memory than they do. */
 export function canLeaveStates({ properties }: Program): boolean {
   return ![...properties.values()].some(isLiveness)
-}
-
-/**
- * How many bytes states may take before they leave the memory. Threads need them there, so one goes on alone after that. Most of the memory is left to it,
- * since nobody can tell when the system gets back what the threads had.
- */
-export function bytesBeforeLeaving(workers: number, memoryMax: number): number {
-  return workers === 1 ? 0 : Math.min(memoryMax / 4, tuning.sharedBytesMax)
 }
 
 /** Tests set this to 0, to have each level saved. */
