@@ -251,7 +251,8 @@ async function runCheck(request: CheckRequest, { json = false, html, disk, resum
   else io.stdout.write(reportText(result, instance, { request, written, minimal, printing }))
   if (!json && folder !== undefined && result.limit !== null) {
     const { maxStates: _, maxDepth: __, time: ___, memory: ____, ...unlimited } = request
-    io.stdout.write(`go on: ${reproduceCommand(unlimited)} --resume ${quoted(folder)}\n`)
+    const threads = request.workers === undefined ? '' : ` --workers ${request.workers}`
+    io.stdout.write(`go on: ${reproduceCommand(unlimited)}${threads} --resume ${quoted(folder)}\n`)
   }
   if (html !== undefined && pages !== null) {
     const next = afterCheck({ request, isFound: foundBy(result).length > 0, saved: written[0], html })

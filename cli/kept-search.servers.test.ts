@@ -1,11 +1,12 @@
 /** Searches that are kept in a folder, killed, and gone on with. Runs the build, as users do. */
-import { spawn } from 'node:child_process'
+import { fork, spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
-import { afterAll, beforeAll, expect, it } from 'vitest'
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import type { CheckResult } from '../checker/index.ts'
 import { seeded } from '../core/random.ts'
 import { binary, root, shell, start, startInTurn } from './testing/process.ts'
@@ -160,4 +161,32 @@ it('another search, a damaged one, and none are refused', async () => {
   expect(resumed()).toBe(damaged)
   rmSync(states)
   expect(resumed()).toBe(damaged)
+})
+
+it('of processes that take the folder of a killed search at once, one gets it', async () => {
+  const folders = Array.from({ length: 500 }, (_, i) => join(folder, 'contested', `${i}`))
+  for (const one of folders) {
+    mkdirSync(one, { recursive: true })
+    writeFileSync(join(one, 'process'), '4194305 7')
+  }
+  const script = `
+    import { takeFolder } from ${JSON.stringify(pathToFileURL(join(root, 'dist/cli/searcher.js')).href)}
+    process.on('message', (folders) => process.send(folders.filter((one) => takeFolder(one) === null)))
+    process.send('ready')`
+  writeFileSync(join(folder, 'rival.mjs'), script)
+  const rivals = [0, 1, 2].map(() => fork(join(folder, 'rival.mjs'), { execArgv: [] }))
+  onTestFinished(() => {
+    for (const rival of rivals) rival.kill()
+  })
+  const answers = () => Promise.all(rivals.map((rival) => once(rival, 'message')))
+  await answers()
+  for (const rival of rivals) rival.send(folders)
+  expect((await answers()).flatMap(([won]) => won).sort()).toEqual(folders.sort())
+})
+
+it('a search says how much room it has, and at a limit how to go on with as many workers', async () => {
+  const argv = ['check', 'two-phase-commit', '--workers', '2', '--memory', '1g', '--max-states', '100', '--disk', 'stopped']
+  const { stdout } = await start(argv, folder)
+  expect(stdout).toMatch(/^room for about \d\d,000,000 states in memory and [\d,]+ on the disk\n\(fewer if /m)
+  expect(stdout).toContain('go on: counterpoint check two-phase-commit --workers 2 --resume stopped\n')
 })

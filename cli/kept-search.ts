@@ -23,7 +23,7 @@ import { requireNewFolder } from './files.ts'
 import type { LoadedModel } from './load-model.ts'
 import { packageBuild } from './package.ts'
 import type { CheckRequest } from './reproduce.ts'
-import { hasNoteIn, noteSearcherIn, otherSearcherIn } from './searcher.ts'
+import { hasNoteIn, takeFolder } from './searcher.ts'
 import { differences, type Edition, editionOf } from './sweep/edition.ts'
 
 const count = z.int().min(0)
@@ -90,18 +90,19 @@ function identityOf({ instance, loaded, request }: Searched): Kept['of'] {
 }
 
 /**
- * The most bytes of a state of three words: in memory if it is left on the disk, in memory if not, and on the disk. The first has a half on top for what
- * is remembered of the model.
+ * Bytes of a state of three words: in memory if it is left on the disk, with a half on top for what is remembered of the model; in memory with its
+ * part of the graph for liveness, as for `raft`; and on the disk.
  */
-const perState = { left: 12, inMemory: 32, onDisk: 20 }
+const perState = { left: 12, inGraph: 80, onDisk: 20 }
 
-/** How far memory and disk will reach at least, as far as one can tell before there is any state. */
+/** How far memory and disk will reach, as far as one can tell before there is any state. */
 function roomText(path: string, { instance, request }: Searched): string {
   const free = Math.max(0, memoryLimit(request) - memoryUsage.rss())
-  const inMemory = free / (canLeaveStates(instance) ? perState.left : perState.inMemory)
+  const inMemory = free / (canLeaveStates(instance) ? perState.left : perState.inGraph)
   const { bavail, bsize } = statfsSync(path)
   const rounded = (states: number): string => counted(Number(Math.floor(states).toPrecision(2)))
-  return `room for at least ${rounded(Math.min(inMemory, statesMax))} states in memory, and ${rounded((bavail * bsize) / perState.onDisk)} on the disk, at up to 96 bits a state`
+  const room = `${rounded(Math.min(inMemory, statesMax))} states in memory and ${rounded((bavail * bsize) / perState.onDisk)} on the disk`
+  return `room for about ${room}\n(fewer if a state has more than 96 bits, far fewer if an action or property reads most of it)`
 }
 
 function soFar({ levels }: Checkpoint): string {
@@ -130,16 +131,15 @@ export function keptSearch(
   requireNewFolder(folder, cwd, flag)
   const foreign = flag === '--disk' && !hasNoteIn(path) ? ['process', 'states'].find((name) => hasContent(join(path, name))) : undefined
   if (foreign !== undefined) throw refuse(`the search would overwrite ${join(folder, foreign)}; move that away, or name another folder`)
-  const searcher = otherSearcherIn(path)
+  // Before anything is read, so that no other search changes it afterwards.
+  const searcher = attempt(summary, refuse, () => {
+    if (!existsSync(path)) mkdirSync(path)
+    return takeFolder(path)
+  })
   if (searcher !== null)
     throw refuse(
       `process ${searcher} is searching there; wait until it ends, or delete ${join(folder, 'process')} if that is another program`,
     )
-  // Before anything is read, so that no other search changes it afterwards.
-  attempt(summary, refuse, () => {
-    if (!existsSync(path)) mkdirSync(path)
-    noteSearcherIn(path)
-  })
   const kept = flag === '--resume' ? readKept(summary, refuse) : null
   if (kept !== null) {
     const other = Object.keys({ ...of, ...kept.of }).filter(
