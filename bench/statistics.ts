@@ -5,6 +5,13 @@ export function median(numbers: readonly number[]): number {
   return sorted[sorted.length >> 1] ?? 0
 }
 
+/** Where the true median lies with a confidence of about 95 %, if there are six numbers or more: by their ranks, as in the sign test. */
+export function medianInterval(numbers: readonly number[]): readonly [low: number, high: number] {
+  const sorted = [...numbers].sort((a, b) => a - b)
+  const outside = Math.max(0, Math.floor((sorted.length - 1 - 1.96 * Math.sqrt(sorted.length)) / 2))
+  return [sorted[outside] ?? 0, sorted.at(-1 - outside) ?? 0]
+}
+
 export function sum(numbers: readonly number[]): number {
   return numbers.reduce((total, number) => total + number, 0)
 }

@@ -1,12 +1,15 @@
 /**
  * What several threads gain. Two cores are seldom worth twice as much as one, since they share memory and caches: so two threads are held against two
  * searches at once, which share nothing else. Everything is measured in turn, and medians are told.
+ *
+ * It is part of `npm run bench`. `npm run bench:workers` runs it alone, with enough turns to tell a few percent from noise.
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
+import { fileURLToPath } from 'node:url'
 import { child, childLater } from './child.ts'
 import type { Measurement } from './measure.ts'
-import { median } from './statistics.ts'
+import { median, medianInterval } from './statistics.ts'
 import { print } from './table.ts'
 import { workloads } from './workloads.ts'
 
@@ -38,9 +41,10 @@ export async function benchWorkers(smoke: boolean, turns: number = smoke ? 1 : 9
     ),
   )
   for (const { title, pairSeconds, share, shares, latenciesNs, stolenSeconds } of figures) {
-    const range = `${Math.min(...shares).toFixed(2)} to ${Math.max(...shares).toFixed(2)}`
+    const [low, high] = medianInterval(shares)
+    const range = shares.length < 6 ? 'too few turns to trust' : `95 % interval: ${low.toFixed(3)} to ${high.toFixed(3)}`
     console.log(
-      `${title}: two searches at once take ${pairSeconds.toFixed(2)} s; two workers get ${share.toFixed(2)} of that done (${range}).`,
+      `${title}: two searches at once take ${pairSeconds.toFixed(2)} s; two workers get ${share.toFixed(3)} of that done (${range}).`,
     )
     const near = shares.filter((_, turn) => (latenciesNs[turn] as number) < sharedCacheNs)
     const far = shares.filter((_, turn) => (latenciesNs[turn] as number) >= sharedCacheNs)
@@ -60,6 +64,7 @@ async function measure(workload: string, smoke: boolean, turns: number): Promise
   const argsOf = (workers: number): string[] => [workload, 'engine', `${smoke}`, `${workers}`]
   const runs: Measurement[][] = counts.map(() => [])
   const pairs: number[] = []
+  const shares: number[] = []
   const latenciesNs: number[] = []
   const stolenBefore = stolen()
   for (let turn = 0; turn < turns; turn++) {
@@ -72,9 +77,13 @@ async function measure(workload: string, smoke: boolean, turns: number): Promise
       childLater<Measurement>('measure.ts', argsOf(1)),
       childLater<Measurement>('measure.ts', argsOf(1)),
     ])
-    pairs.push((one.seconds + other.seconds) / 2)
+    const pair = (one.seconds + other.seconds) / 2
+    const share = pair / 2 / (runs[1]?.[turn]?.seconds ?? Number.NaN)
+    pairs.push(pair)
+    shares.push(share)
+    const times = runs.map((each, i) => `${each[turn]?.seconds.toFixed(2)} s with ${counts[i]}`).join(', ')
+    process.stderr.write(`  turn ${turn + 1} of ${turns}: ${times}; share ${share.toFixed(2)}\n`)
   }
-  const shares = pairs.map((seconds, turn) => seconds / 2 / (runs[1]?.[turn]?.seconds ?? Number.NaN))
   const threads = runs.map((each, i) => ({
     workers: counts[i] as number,
     seconds: median(each.map(({ seconds }) => seconds)),
@@ -95,3 +104,5 @@ function stolen(): number | null {
   const [, , , , , , , , hundredths] = readFileSync('/proc/stat', 'utf8').split(/\s+/, 9)
   return Number(hundredths) / 100
 }
+
+if (process.argv[1] === fileURLToPath(import.meta.url)) await benchWorkers(false, 45)
