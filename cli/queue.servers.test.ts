@@ -169,7 +169,9 @@ describe.skipIf(redisProgram() === null)(`check --queue${redisProgram() === null
   it('says what is wrong with its address, without the password', async () => {
     const run = async (address: string) => (await start([...sweep, '--queue', address], tmpdir())).stderr
     expect(await run('localhost')).toBe('error: --queue: expected the address of a Redis or Valkey, such as redis://localhost:6379\n')
-    expect(await run(url.replace('secret', 'secrets'))).toMatch(/: WRONGPASS (?!.*secret).*; start one there, or correct the address\n$/)
+    expect(await run(url.replace('secret', 'secrets'))).toBe(
+      `error: --queue: ${new URL(url).host} refuses the login; give user and password as in redis://USER:PASSWORD@HOST\n`,
+    )
     const nobody = `redis://bob:secret@127.0.0.1:${await place.freePort()}`
     expect(await run(nobody)).toMatch(
       /^error: --queue: no Redis server answers at redis:\/\/127\.0\.0\.1:\d+: .*; start one there, or correct the address\n$/,

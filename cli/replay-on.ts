@@ -26,6 +26,7 @@ import { interruptible } from './interrupt.ts'
 import { exitStatus, type Io, type Printing } from './io.ts'
 import { looksLikeFile } from './load-model.ts'
 import { afterReplay } from './next-commands.ts'
+import { withoutPassword } from './passwords.ts'
 import { silentProgress } from './progress.ts'
 import { type CommandOption, commandText, quoted } from './reproduce.ts'
 import { targetOf } from './target-of.ts'
@@ -196,9 +197,4 @@ export function targetOptions({ on, level, target }: RealFlags): readonly Comman
     ['--level', level],
     ['--target', target && withoutPassword(target)],
   ]
-}
-
-/** Pages and logs are mailed and attached: nobody's password goes into them. */
-export function withoutPassword(url: string): string {
-  return url.replace(/^(\w+:\/\/[^/@:]*):[^/]*@/, '$1@')
 }

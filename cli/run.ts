@@ -6,6 +6,7 @@ import { visible } from '../core/text/text.ts'
 import { commands } from './commands.ts'
 import { exitStatus, type Io, printWidth } from './io.ts'
 import { packageVersion } from './package.ts'
+import { withoutPasswordsOf } from './passwords.ts'
 
 /**
  * Runs the command line.
@@ -29,7 +30,7 @@ export async function run(argv: readonly string[], io: Io): Promise<number> {
     await program.parseAsync([...argv], { from: 'user' })
     return status
   } catch (error) {
-    return failed(error, io)
+    return failed(error, io, argv)
   }
 }
 
@@ -61,15 +62,16 @@ function subcommandTerm(command: Command): string {
 }
 
 /** Reports an error, and returns the exit status for it. */
-export function failed(error: unknown, io: Io): number {
+export function failed(error: unknown, io: Io, argv: readonly string[] = []): number {
+  const lineOf = ({ message }: Error): string => oneLine(withoutPasswordsOf(argv, message))
   if (error instanceof CommanderError) {
     if (error.exitCode === 0) return exitStatus.holds
     // Without a command, commander has printed the help already.
-    if (error.code !== 'commander.help') io.stderr.write(`${oneLine(error.message)}\n`)
+    if (error.code !== 'commander.help') io.stderr.write(`${lineOf(error)}\n`)
     return exitStatus.badInput
   }
   if (isUserError(error) || isHistoryError(error)) {
-    io.stderr.write(`error: ${oneLine(error.message)}\n`)
+    io.stderr.write(`error: ${lineOf(error)}\n`)
     return exitStatus.badInput
   }
   const details = error instanceof Error ? (error.stack ?? error.message) : String(error)

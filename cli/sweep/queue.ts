@@ -44,6 +44,11 @@ export async function openQueue(url: string): Promise<OpenQueue> {
     // A server that wants a password lets anybody connect.
     await connection.ask('PING').finally(() => connection.close())
   } catch (error) {
+    if (/WRONGPASS|Authentication required/.test(thrownText(error)))
+      throw new UserError(
+        'bad-option',
+        `--queue: ${new URL(url).host} refuses the login; give user and password as in redis://USER:PASSWORD@HOST`,
+      )
     throw new UserError('bad-option', `--queue: ${thrownText(error).replace(/\.$/, '')}; start one there, or correct the address`)
   }
   return { url, bullmq, options: { connection: { url, maxRetriesPerRequest: null } } }
