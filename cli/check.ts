@@ -164,10 +164,10 @@ function refuseBeside(table: string, command: Commander): void {
 }
 
 /** Options that would do nothing for this check. */
-function refuseIdle({ workers, failFast, strategy, symmetry }: Flags): void {
+function refuseIdle({ workers = 1, failFast, strategy, symmetry }: Flags): void {
   if (failFast !== undefined)
     throw new UserError('bad-option', '--fail-fast requires several checks; add --sweep or --seeds, or remove --fail-fast')
-  if (workers !== undefined && (strategy === 'dfs' || symmetry === true))
+  if (workers > 1 && (strategy === 'dfs' || symmetry === true))
     throw new UserError(
       'bad-option',
       '--workers is for breadth-first searches without --symmetry, for random walks, and for several checks; remove it',
@@ -251,8 +251,8 @@ async function runCheck(request: CheckRequest, { json = false, html, disk, resum
   else io.stdout.write(reportText(result, instance, { request, written, minimal, printing }))
   if (!json && folder !== undefined && result.limit !== null) {
     const { maxStates: _, maxDepth: __, time: ___, memory: ____, ...unlimited } = request
-    const threads = request.workers === undefined ? '' : ` --workers ${request.workers}`
-    io.stdout.write(`go on: ${reproduceCommand(unlimited)}${threads} --resume ${quoted(folder)}\n`)
+    const more = [['--workers', request.workers], ...writes, ['--resume', folder]] as const
+    io.stdout.write(`go on: ${reproduceCommand(unlimited, more)}\n`)
   }
   if (html !== undefined && pages !== null) {
     const next = afterCheck({ request, isFound: foundBy(result).length > 0, saved: written[0], html })

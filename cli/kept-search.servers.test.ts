@@ -184,9 +184,9 @@ it('of processes that take the folder of a killed search at once, one gets it', 
   expect((await answers()).flatMap(([won]) => won).sort()).toEqual(folders.sort())
 })
 
-it('a search says how much room it has, and at a limit how to go on with as many workers', async () => {
+it('a search says how much room it has, and at a limit how to go on with the same workers and files', async () => {
   const argv = ['check', 'two-phase-commit', '--workers', '2', '--memory', '1g', '--max-states', '100', '--disk', 'stopped']
-  const { stdout } = await start(argv, folder)
+  const { stdout } = await start([...argv, '--out', 'my trace.json'], folder)
   expect(stdout).toMatch(/^room for about \d\d,000,000 states in memory and [\d,]+ on the disk\n\(fewer if /m)
-  expect(stdout).toContain('go on: counterpoint check two-phase-commit --workers 2 --resume stopped\n')
+  expect(stdout).toContain("go on: counterpoint check two-phase-commit --workers 2 --out 'my trace.json' --resume stopped\n")
 })

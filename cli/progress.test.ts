@@ -37,7 +37,7 @@ describe('progress', () => {
       '1,234,567 of 2,400,000 to 20,000,000 states (617,284/s), still growing: net.inbox, 9,876,543 generated, frontier 4,321, depth 17, 2.00 s, 256 MB',
     )
     const nearlyAll = { ...progress, expected: { least: 1_234_567, most: 1_234_567 } }
-    expect(progressText(nearlyAll, 'bfs')).toMatch(/^1,234,567 of up to 1,300,000 states \(/)
+    expect(progressText(nearlyAll, 'bfs')).toMatch(/^1,234,567 of perhaps up to 1,300,000 states \(/)
     expect(progressText({ ...progress, expected: null, growing: [] }, 'bfs')).toBe(progressText(progress, 'bfs'))
   })
 

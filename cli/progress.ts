@@ -51,7 +51,7 @@ export function progressBeside(json: boolean, io: Io, strategy: Strategy = 'bfs'
 
 export function progressText(progress: Progress, strategy: Strategy): string {
   const { distinct, generated, frontier, depth, seconds, memoryBytes, earlier = 0, expected, growing = [] } = progress
-  const all = expected ? ` of ${expected.least > distinct ? rough(expected.least) : 'up'} to ${rough(expected.most)}` : ''
+  const all = expected ? ` of ${expected.least > distinct ? rough(expected.least) : 'perhaps up'} to ${rough(expected.most)}` : ''
   const rate = seconds > 0 ? ` (${counted((distinct - earlier) / seconds)}/s)` : ''
   const grown = growing[0] === undefined ? '' : `, still growing: ${growing[0]}`
   const left = strategy === 'random' || strategy === 'pct' ? 'walks left' : 'frontier'

@@ -13,7 +13,8 @@ export interface CheckRequest extends CheckOptions {
   readonly table?: string | true
 }
 
-export function reproduceCommand(request: CheckRequest): string {
+/** @param more options that do not change the result */
+export function reproduceCommand(request: CheckRequest, more: readonly CommandOption[] = []): string {
   const { strategy = 'bfs', seed = 1, table, minimize } = request
   const randomized = strategy === 'random' || strategy === 'pct'
   const options: readonly CommandOption[] = [
@@ -36,6 +37,7 @@ export function reproduceCommand(request: CheckRequest): string {
     ['--no-purity-check', request.checkPurity === false],
     ['--minimize', minimize],
     ['--no-minimize', minimize === false],
+    ...more,
   ]
   return commandText('check', [request.model], options)
 }

@@ -328,6 +328,7 @@ describe('bad usage', () => {
       expect(await refusal('check', 'raft', '--workers', '2', ...other)).toBe(
         '--workers is for breadth-first searches without --symmetry, for random walks, and for several checks; remove it',
       )
+    expect((await runCli(['check', 'two-phase-commit', '--symmetry', '--workers', '1'])).status).toBe(0)
     expect(await refusal('check', 'raft', '--fail-fast')).toBe(
       '--fail-fast requires several checks; add --sweep or --seeds, or remove --fail-fast',
     )
