@@ -172,7 +172,7 @@ describe.skipIf(redisProgram() === null)(`check --queue${redisProgram() === null
     expect(await run(url.replace('secret', 'secrets'))).toBe(
       `error: --queue: ${new URL(url).host} refuses the login; give user and password as in redis://USER:PASSWORD@HOST\n`,
     )
-    const nobody = `redis://bob:secret@127.0.0.1:${await place.freePort()}`
+    const nobody = `redis://bob:top@secret@127.0.0.1:${await place.freePort()}`
     expect(await run(nobody)).toMatch(
       /^error: --queue: no Redis server answers at redis:\/\/127\.0\.0\.1:\d+: .*; start one there, or correct the address\n$/,
     )

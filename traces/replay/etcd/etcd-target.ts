@@ -42,7 +42,7 @@ async function answering(url: string): Promise<EtcdClient> {
   } catch (error) {
     const { cause = error } = error as { readonly cause?: unknown }
     const said = `no etcd answers at ${url}: ${thrownText(cause)}`
-    throw new Error(said.replaceAll(/\/\/[^@/\s]*@/g, '//'))
+    throw new Error(said.replaceAll(/\/\/[^/\s]*@/g, '//'))
   }
   return client
 }

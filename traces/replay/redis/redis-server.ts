@@ -111,7 +111,7 @@ export class RedisConnection {
       await redis.connect()
     } catch (error) {
       redis.disconnect()
-      const where = 'url' in address ? address.url.replace(/\/\/[^@/]*@/, '//') : `${address.host}:${address.port}`
+      const where = 'url' in address ? address.url.replace(/\/\/[^/]*@/, '//') : `${address.host}:${address.port}`
       throw new Error(`no Redis server answers at ${where}: ${thrownText(first ?? error)}`)
     }
     return new RedisConnection(redis)
