@@ -1,10 +1,13 @@
 /**
- * Records what this version serves, for every later one to serve as well: run it when a version is released, and never again for that version.
+ * Records the public surface and the stored files of a release, which every later version must keep supporting. Run it once per release.
  *
- * Usage: npx tsx released/record.ts VERSION
+ * Usage: npm run build && npx tsx released/record.ts VERSION
  */
-import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { spawnSync } from 'node:child_process'
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { runCli } from '../cli/testing/io.ts'
 import { models } from '../models/index.ts'
 import { recorder, transactionRecorder } from '../traces/index.ts'
@@ -25,8 +28,10 @@ for (const name of [
   'trace-validation/wrong.jsonl',
   'maelstrom',
   'model-based-testing',
+  'tla',
 ])
   cpSync(join(root, 'examples', name), join(folder, 'inputs', name), { recursive: true, filter: (path) => !/\.test\.ts$/.test(path) })
+cpSync(join(import.meta.dirname, 'fixtures'), join(folder, 'inputs'), { recursive: true })
 
 const { exports: entries } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { exports: Record<string, unknown> }
 for (const entry of Object.keys(entries)) {
@@ -69,6 +74,15 @@ const commands = [
   'check inputs/lost-update.ts --json',
   'check chubby --table protection --json',
   'check no-such-model',
+  'check raft --witness leaderElected --json',
+  'check two-phase-commit --set resourceManagers=3 --symmetry --json',
+  'check two-phase-commit --set resourceManagers=3 --strategy pct --walks 10 --json',
+  'check two-phase-commit --sweep resourceManagers=2..3 --workers 1 --json',
+  'check inputs/tla/Lease.tla --json',
+  'check inputs/tla/Lease.tla --config inputs/tla/Lease.cfg --set Fencing=false --out lease.json --json',
+  'replay lease.json --json',
+  'show lease.json --itf lease.itf.json --mermaid lease.mmd --tlc lease.tlc',
+  'compare dynamo --json',
   'list --json',
   'list raft --json',
   'show traces/raft.vote-not-persisted.json',
@@ -87,6 +101,7 @@ const commands = [
   'validate inputs/trace-validation/wrong.jsonl --json',
   'fuzz ./inputs/model-based-testing/lease-model.ts --on ./inputs/model-based-testing/wrong.ts --out fuzz.json --json',
   'show fuzz.json',
+  'replay fuzz.json --on ./inputs/model-based-testing/wrong.ts --json',
   'maelstrom --bin inputs/maelstrom/lin-kv-cached.mjs --workload lin-kv --out schedule.json --json',
   'maelstrom --replay schedule.json --json',
 ]
@@ -97,5 +112,31 @@ for (const command of commands) {
   runs.push({ command, status, fields: stdout.startsWith('{') && command.endsWith('--json') ? fieldsOf(JSON.parse(stdout)) : {} })
 }
 
-const surface: Surface = { options: await optionsOf(runCli), names: await namesOf(runCli), runs }
+/** Each search is saved where the limit stops it, or at its end if there is no limit. */
+const searches: Readonly<Record<string, readonly [command: string, limit?: string]>> = {
+  bundled: ['check two-phase-commit --set resourceManagers=4', '--max-depth 6'],
+  'bundled-complete': ['check two-phase-commit --set resourceManagers=3'],
+  'bundled-symmetry': ['check two-phase-commit --set resourceManagers=4 --symmetry', '--max-depth 6'],
+  'bundled-violated': ['check raft --bug vote-not-persisted', '--max-depth 4'],
+  user: ['check inputs/lost-update.ts --set workers=3', '--max-depth 2'],
+  'user-complete': ['check inputs/retried-charge.ts'],
+  tla: ['check inputs/tla/Lease.tla', '--max-depth 3'],
+}
+// The built program writes them outside the checkout, as it does for users, but saves after every level because these searches are short.
+const outside = mkdtempSync(join(tmpdir(), 'counterpoint-record-'))
+cpSync(join(folder, 'inputs'), join(outside, 'inputs'), { recursive: true })
+mkdirSync(join(outside, 'checkpoints'))
+const journal = pathToFileURL(join(root, 'dist/checker/search/journal.js'))
+const node = ['--import', `data:text/javascript,import { saving } from '${journal}'; saving.everyMs = 0`, join(root, 'dist/cli/main.js')]
+const checkpoints = Object.entries(searches).map(([name, [command, limit]]) => {
+  const directory = `checkpoints/${name}`
+  const args = `${command} ${limit ?? ''} --disk ${directory}`.split(/ +/)
+  const { status, stderr } = spawnSync(process.execPath, [...node, ...args], { cwd: outside, encoding: 'utf8' })
+  console.log(`${args.join(' ')}: ${status} ${stderr}`)
+  return { command, directory }
+})
+cpSync(join(outside, 'checkpoints'), join(folder, 'checkpoints'), { recursive: true })
+rmSync(outside, { recursive: true })
+
+const surface: Surface = { options: await optionsOf(runCli), names: await namesOf(runCli), runs, checkpoints }
 writeFileSync(join(folder, 'surface.json'), `${JSON.stringify(surface, null, 1)}\n`)

@@ -8,6 +8,8 @@ export interface Surface {
   readonly runs: readonly CommandRun[]
   /** What people name in commands and traces: `raft constants servers`. */
   readonly names: readonly string[]
+  /** Directories written by `--disk`, each with the command that resumes it. Absent before 17b6742. */
+  readonly checkpoints?: readonly { readonly command: string; readonly directory: string }[]
 }
 
 export interface CommandRun {
