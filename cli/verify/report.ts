@@ -64,6 +64,7 @@ export function reportFiles(
     verdict: verdict === 'holds' && errors.length > 0 ? 'unknown' : verdict,
     files: judged.map((one) => one.document),
     errors,
+    warnings: summaries.flatMap(({ file, warnings = [] }) => warnings.map((warning) => `${file}: ${warning}`)),
   }
   reportDocument(document, () => filesText(summaries, errors.length, printing), flags, io)
 }

@@ -39,6 +39,7 @@ const found = (judgements: readonly HistoryJudgement[], more: Partial<FileVerdic
   spec: register as unknown as FileVerdict['spec'],
   reading: { fail: { cas: 'observed' }, nil: 'value', initial: { x: 9007199254740993n } },
   ties: null,
+  warnings: [],
   independent: false,
   events: 2,
   annotations: 1,

@@ -89,6 +89,8 @@ export interface FileSummary {
   /** Of the file, which hold no event. */
   readonly skippedLines: number
   readonly why: string
+  /** Absent if the file was not checked. */
+  readonly warnings?: readonly string[]
 }
 
 export function summaryOf(found: AnyVerdict): FileSummary {
@@ -102,16 +104,18 @@ export function summaryOf(found: AnyVerdict): FileSummary {
     allSeconds: secondsOf(found),
     skippedLines: found.setAside?.lines ?? 0,
     why,
+    warnings: found.warnings,
   }
 }
 
-/** One of several files, in a line; where that is a terminal, no longer than it is wide. */
+/** The line for one of several files, clipped to the width of a terminal, followed by its warnings. */
 export function fileLine(summary: FileSummary, { width, colour }: Printing, isTerminal: boolean): string {
-  const { file, judged, extent, seconds, skippedLines, why } = summary
+  const { file, judged, extent, seconds, skippedLines, why, warnings = [] } = summary
   const { sign, text: verdict, style } = verdictOf(judged)
   const aside = skippedLines > 0 ? `, ${plural(skippedLines, 'line')} skipped` : ''
   const text = ` ${visible(file)}: ${verdict}, ${extent}${aside}, ${elapsed(seconds)}${why === '' ? '' : `: ${visible(why)}`}`
-  return printed([[span(sign, style), span(isTerminal ? clip(text, width - 1) : text)]], colour)
+  const line = [span(sign, style), span(isTerminal ? clip(text, width - 1) : text)]
+  return printed([line, ...warnings.map((warning) => [span(`  warning: ${visible(warning)}`, 'yellow')])], colour)
 }
 
 type InShort = readonly [judged: Parameters<typeof verdictOf>[0], extent: string, seconds: number, why?: string | undefined]
@@ -184,7 +188,8 @@ function initialText({ initial }: Pick<Reading, 'initial'>): string[] {
 }
 
 /** What was read of a file, and how. */
-function readLines({ annotations, setAside, mended }: AnyVerdict, events: number, choices: readonly string[], width: number): StyledText[] {
+function readLines(found: AnyVerdict, events: number, choices: readonly string[], width: number): StyledText[] {
+  const { annotations, setAside, mended, warnings } = found
   const { renumbered = 0, calls = 0, areOfOneClient } = mended ?? {}
   const parts = [
     plural(events - calls, 'event'),
@@ -193,7 +198,10 @@ function readLines({ annotations, setAside, mended }: AnyVerdict, events: number
     ...(annotations === 0 ? [] : [`${plural(annotations, 'annotation')} ignored`]),
     ...choices,
   ]
-  const read = wrap([span(`read: ${parts.join(', ')}`, 'dim')], { width, indent: 2 })
+  const read = [
+    ...warnings.flatMap((warning) => wrap([span(`warning: ${visible(warning)}`, 'yellow')], { width, indent: 2 })),
+    ...wrap([span(`read: ${parts.join(', ')}`, 'dim')], { width, indent: 2 }),
+  ]
   if (!setAside) return [[], ...read]
   const { file, line, text } = setAside.first
   const place = file === undefined ? `line ${line}` : visible(`${file}:${line}`)

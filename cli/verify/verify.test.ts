@@ -319,6 +319,7 @@ describe('--json', () => {
     expect({ status, stderr }).toEqual({ status: 1, stderr: '' })
     expect(JSON.parse(stdout)).toEqual({
       file: 'stale.edn',
+      warnings: [],
       model: 'register',
       level: 'linearizable',
       verdict: 'violated',

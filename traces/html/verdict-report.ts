@@ -26,7 +26,8 @@ export function verdictReport(found: AnyVerdict, command: string): ReportDocumen
   const { what, headline, rule, sentence, facts, views } = partsOf(found)
   const verdicts = levelVerdicts(found)
   const tone = tones[verdicts.length === 1 ? (verdicts[0] ?? 'unknown') : worstVerdict(verdicts)]
-  const opening = { what, bugs: [], headline, rule, about: leftOut(found), step: 0, next: nextOf(found, command) }
+  const about = [...leftOut(found), ...found.warnings.map((warning) => `Warning: ${visible(warning)}`)]
+  const opening = { what, bugs: [], headline, rule, about, step: 0, next: nextOf(found, command) }
   return { header: { title: basename(found.file), tone, sentence, facts, command, opening }, views }
 }
 

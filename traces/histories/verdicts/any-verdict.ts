@@ -49,6 +49,7 @@ function transactionsDocument(found: TransactionsVerdict): Readonly<Record<strin
     annotations,
     setAside,
     ...mendedField(mended),
+    warnings: found.warnings,
   }
   if (only && levels.length === 1) {
     const { level, verdict, algorithm } = only

@@ -40,6 +40,7 @@ export function verdictDocument(found: FileVerdict): Readonly<Record<string, unk
     annotations,
     setAside,
     ...mendedField(mended),
+    warnings: found.warnings,
   }
   const [only] = judgements
   if (only && judgements.length === 1) {

@@ -88,6 +88,8 @@ export interface FileVerdict {
   readonly setAside?: SetAside | null
   /** What the history lacks, and got so that it could be read. */
   readonly mended?: Mended
+  /** Complete sentences about input that was not used or had to be interpreted, and about options that had no effect. */
+  readonly warnings: readonly string[]
   readonly judgements: readonly HistoryJudgement[]
   /** What was judged; `null` where the history was not held. */
   readonly operations: readonly Operation[] | null
@@ -149,6 +151,7 @@ export function verifyFile(path: string, options: VerifyFileOptions = {}): FileV
     annotations: annotations.length,
     setAside,
     mended,
+    warnings: [],
     ...found,
   }
 }

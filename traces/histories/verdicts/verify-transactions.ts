@@ -33,6 +33,8 @@ export interface TransactionsVerdict {
     readonly versions?: 'sequential' | 'linearizable'
     readonly initial?: Value
   }
+  /** Complete sentences about input that was not used or had to be interpreted, and about options that had no effect. */
+  readonly warnings: readonly string[]
   readonly judgement: IsolationJudgement
 }
 
@@ -65,6 +67,7 @@ export function verifyTransactionsFile(path: string, options: VerifyTransactions
     setAside,
     mended,
     reading: { neverWritten, ...(versions && { versions }), ...(options.initial === undefined ? {} : { initial: options.initial }) },
+    warnings: [],
     judgement: judgeIsolation(table, optionsIn(options, isolationOptionNames)),
   }
 }

@@ -37,6 +37,8 @@ export interface WorkloadVerdict {
   readonly history: readonly HistoryEvent<Value>[]
   /** The options that were given. */
   readonly options: Pick<VerifyWorkloadOptions, 'initial' | 'negativeBalances'>
+  /** Complete sentences about input that was not used or had to be interpreted, and about options that had no effect. */
+  readonly warnings: readonly string[]
   readonly decision: WorkloadDecision
   readonly seconds: number
 }
@@ -73,6 +75,7 @@ export function verifyWorkloadFile(path: string, options: VerifyWorkloadOptions 
     mended: open.mended,
     history,
     options: { ...(initial === undefined ? {} : { initial }), ...(negativeBalances === undefined ? {} : { negativeBalances }) },
+    warnings: [],
     decision,
     seconds: (performance.now() - started) / 1000,
   }

@@ -33,5 +33,6 @@ export function workloadDocument(found: WorkloadVerdict): Readonly<Record<string
     annotations,
     setAside,
     ...mendedField(mended),
+    warnings: found.warnings,
   }
 }
