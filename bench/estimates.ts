@@ -1,6 +1,7 @@
 /** `npm run bench:estimates`: how often the range of states that progress shows has the final number in it, for the larger instances of all models. */
 import { explore } from '../checker/index.ts'
 import { sampling } from '../checker/search/random-paths.ts'
+import { clock } from '../core/clock.ts'
 import { models } from '../models/index.ts'
 import { print } from './table.ts'
 
@@ -8,7 +9,7 @@ const [smallest, largest] = [40_000, 5_000_000]
 
 // As if each search took hours: it tells of its progress as often as it can, and has the time for all random paths.
 let time = 0
-performance.now = () => (time += 100)
+clock.now = clock.wall = () => (time += 100)
 Object.assign(sampling, { after: 0, share: 1e6 })
 
 const tallies = [2, 5, 10, 25, 50].map((percent) => ({ percent, searches: 0, ranges: 0, right: 0 }))

@@ -3,6 +3,7 @@ import { expect, it, vi } from 'vitest'
 import { type CheckOptions, explore, type Model, type Progress } from '../checker/index.ts'
 import { sampling } from '../checker/search/random-paths.ts'
 import { setForFile } from '../checker/testing/settings.ts'
+import { clock } from '../core/clock.ts'
 import { isThorough } from '../core/testing/effort.ts'
 import { models } from './index.ts'
 
@@ -27,7 +28,7 @@ function progressAt(states: number, model: Model, variant: CheckOptions): Progre
 it('half way, the range of states to come holds the truth for nine instances of ten', () => {
   let time = 0
   // Progress is told of as often as can be.
-  vi.spyOn(performance, 'now').mockImplementation(() => (time += 1000))
+  vi.spyOn(clock, 'wall').mockImplementation(() => (time += 1000))
   const wrong = known.flatMap(({ model, distinct, variant }) => {
     const { least, most } = progressAt(distinct / 2, model, variant)?.expected ?? { least: 0, most: 0 }
     expect(most).toBeLessThanOrEqual(10 * least)

@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { clock } from '../../core/clock.ts'
 import { type CheckOptions, cell, cells, check, defineModel, explore, ids, type Model } from '../index.ts'
 import { setForTest } from '../testing/settings.ts'
 import { RandomPaths, sampling } from './random-paths.ts'
@@ -6,7 +7,7 @@ import { RandomPaths, sampling } from './random-paths.ts'
 beforeEach(() => {
   let time = 0
   // Progress is told of as often as can be.
-  vi.spyOn(performance, 'now').mockImplementation(() => (time += 1000))
+  vi.spyOn(clock, 'wall').mockImplementation(() => (time += 1000))
 })
 afterEach(() => {
   vi.restoreAllMocks()

@@ -3,6 +3,7 @@
  */
 import { availableParallelism } from 'node:os'
 import { Worker } from 'node:worker_threads'
+import { clock } from '../../../core/clock.ts'
 import { clamp } from '../../../core/collections.ts'
 import { inlineAsUsual } from '../../../core/inlining.ts'
 import { invariant } from '../../../core/invariant.ts'
@@ -165,7 +166,7 @@ export class Helpers implements IndexWork {
     let reached = from
     let unreported = states.size
     let isBroken: boolean
-    const started = performance.now()
+    const started = clock.wall()
     this.#waited = 0
     this.#own.expanded.value = 0
     const report = (): void => {
@@ -193,7 +194,7 @@ export class Helpers implements IndexWork {
     if (!isBroken) this.#roundStates = Math.min(Math.ceil(1.25 * this.#roundStates), tuning.roundStates)
     else if (module.isCrowded.value !== 0) this.#roundStates = Math.ceil(this.#roundStates / 2)
     const helped = 1 - Math.min(1, this.#own.expanded.value / Math.max(1, reached - from))
-    return { from, reached, isBroken, helped, waited: this.#waited / (performance.now() - started) }
+    return { from, reached, isBroken, helped, waited: this.#waited / (clock.wall() - started) }
   }
 
   move(to: number, from: number, bytes: number): void {
@@ -245,8 +246,8 @@ export class Helpers implements IndexWork {
 
   /** Tries to go on for a while, and then sleeps until another thread has done something. */
   #waitFor(tryToGoOn: () => boolean): void {
-    const started = performance.now()
-    for (let now = started; now - started < this.#awake; now = performance.now()) {
+    const started = clock.wall()
+    for (let now = started; now - started < this.#awake; now = clock.wall()) {
       if (!tryToGoOn()) continue
       this.#waited += now - started
       return
@@ -263,6 +264,6 @@ export class Helpers implements IndexWork {
     } finally {
       Atomics.sub(words, bell + 1, 1)
     }
-    this.#waited += performance.now() - started
+    this.#waited += clock.wall() - started
   }
 }
