@@ -245,7 +245,9 @@ async function runCheck(request: CheckRequest, { json = false, html, disk, resum
   const saving = request.out === undefined ? null : await import('./trace-file.ts')
   const pages = html === undefined ? null : await import('../traces/html/index.ts')
   const workers = workersFor(request, kept !== undefined)
-  const { result, minimal } = await search(loaded.model, { ...request, workers, ...(kept && { journal: kept.journal }) }, json, io)
+  const searched = await search(loaded.model, { ...request, workers, ...(kept && { journal: kept.journal }) }, json, io)
+  const { minimal } = searched
+  const result = { ...searched.result, warnings: [...searched.result.warnings, ...(kept?.warnings ?? [])] }
   const { written, failure }: Saved = saving?.saveTraces(result, request.out, io, loaded) ?? { written: [] }
   if (json) io.stdout.write(`${JSON.stringify(result, null, 2)}\n`)
   else io.stdout.write(reportText(result, instance, { request, written, minimal, printing }))

@@ -6,6 +6,7 @@ import type { Printing } from './io.ts'
 import { afterCheck, commandLines } from './next-commands.ts'
 import { type CheckRequest, commandText } from './reproduce.ts'
 import { summaryText, verdictText } from './summary.ts'
+import { warningsText } from './warnings.ts'
 
 export interface ReportContext {
   readonly request: CheckRequest
@@ -27,6 +28,7 @@ export function reportText(result: CheckResult, instance: Program, { request, wr
   }
   if (request.out !== undefined && found.length === 0)
     parts.push(`no ${witness === null ? 'counterexample' : 'witness'}, so nothing was written to ${request.out}\n`)
+  if (result.warnings.length > 0) parts.push(warningsText(result.warnings, printing))
   const violated = Object.values(properties).filter(({ verdict }) => verdict === 'violated')
   // A witness, or a single counterexample, has said it under its last step.
   const isSaid = found.length === 1 && (witness !== null || (violated.length === 1 && limit === null))

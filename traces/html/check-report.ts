@@ -14,6 +14,13 @@ import { modelFacts, traceReport } from './trace-report.ts'
  * @param next commands to go on with
  */
 export function checkReport(result: CheckResult, instance: Program, command: string, next?: readonly NextCommand[]): ReportDocument {
+  const { header, views } = buildReport(result, instance, command, next)
+  // Results that an earlier release stored as JSON have no warnings.
+  const { warnings = [] } = result
+  return { header: { ...header, warnings }, views }
+}
+
+function buildReport(result: CheckResult, instance: Program, command: string, next?: readonly NextCommand[]): ReportDocument {
   const [found, ...more] = foundBy(result)
   const facts = statistics(result)
   if (found !== undefined) {

@@ -12,6 +12,7 @@ export function Header({ header }: { readonly header: ReportHeader }): JSX.Eleme
     <header>
       <p class="title">{title}</p>
       <Headline tone={tone}>{sentence}</Headline>
+      <Warnings warnings={header.warnings} />
       <Facts facts={facts} />
       {command !== null && <Command text={command} />}
     </header>
@@ -21,7 +22,8 @@ export function Header({ header }: { readonly header: ReportHeader }): JSX.Eleme
 /** A headline of more characters is set smaller. */
 const largeMax = 90
 
-function OpeningLines({ header: { title, tone }, opening }: { readonly header: ReportHeader; readonly opening: Opening }): JSX.Element {
+function OpeningLines({ header, opening }: { readonly header: ReportHeader; readonly opening: Opening }): JSX.Element {
+  const { title, tone, warnings } = header
   const { what, bugs, headline, rule, about } = opening
   return (
     <header class="opening">
@@ -47,7 +49,20 @@ function OpeningLines({ header: { title, tone }, opening }: { readonly header: R
           <bdi class={sentenceClass(sentence)}>{sentence}</bdi>
         </p>
       ))}
+      <Warnings warnings={warnings} />
     </header>
+  )
+}
+
+function Warnings({ warnings = [] }: { readonly warnings: ReportHeader['warnings'] }): JSX.Element {
+  return (
+    <>
+      {warnings.map((warning) => (
+        <p key={warning} class="rule warning">
+          <strong>Warning:</strong> <bdi>{warning}</bdi>
+        </p>
+      ))}
+    </>
   )
 }
 
