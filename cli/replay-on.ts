@@ -2,6 +2,7 @@
 import { dirname, resolve } from 'node:path'
 import { countBy } from '../core/collections.ts'
 import { isUserError, thrownText, UserError } from '../core/errors.ts'
+import { redactUrl } from '../core/redact.ts'
 import { counted, plural } from '../core/text/quantities.ts'
 import { walkOn } from '../traces/fuzz/walked-target.ts'
 import {
@@ -26,7 +27,6 @@ import { interruptible } from './interrupt.ts'
 import { exitStatus, type Io, type Printing } from './io.ts'
 import { looksLikeFile } from './load-model.ts'
 import { afterReplay } from './next-commands.ts'
-import { withoutPassword } from './passwords.ts'
 import { silentProgress } from './progress.ts'
 import { type CommandOption, commandText, quoted } from './reproduce.ts'
 import { targetOf } from './target-of.ts'
@@ -195,6 +195,6 @@ export function targetOptions({ on, level, target }: RealFlags): readonly Comman
   return [
     ['--on', on],
     ['--level', level],
-    ['--target', target && withoutPassword(target)],
+    ['--target', target && redactUrl(target)],
   ]
 }

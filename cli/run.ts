@@ -2,11 +2,11 @@
 import { Command, CommanderError } from 'commander'
 import { isUserError } from '../core/errors.ts'
 import { isHistoryError } from '../core/history-error.ts'
+import { redactText } from '../core/redact.ts'
 import { visible } from '../core/text/text.ts'
 import { commands } from './commands.ts'
 import { exitStatus, type Io, printWidth } from './io.ts'
 import { packageVersion } from './package.ts'
-import { withoutPasswordsOf } from './passwords.ts'
 
 /**
  * Runs the command line.
@@ -63,7 +63,7 @@ function subcommandTerm(command: Command): string {
 
 /** Reports an error, and returns the exit status for it. */
 export function failed(error: unknown, io: Io, argv: readonly string[] = []): number {
-  const lineOf = ({ message }: Error): string => oneLine(withoutPasswordsOf(argv, message))
+  const lineOf = ({ message }: Error): string => oneLine(redactText(message, argv))
   if (error instanceof CommanderError) {
     if (error.exitCode === 0) return exitStatus.holds
     // Without a command, commander has printed the help already.
@@ -79,7 +79,7 @@ export function failed(error: unknown, io: Io, argv: readonly string[] = []): nu
   const remedy = isIncomplete
     ? 'error: counterpoint cannot be loaded; install it again'
     : 'internal error in Counterpoint; please report it'
-  io.stderr.write(`${remedy}: ${details}\n`)
+  io.stderr.write(`${remedy}: ${redactText(details, argv)}\n`)
   return exitStatus.internal
 }
 

@@ -1,0 +1,78 @@
+import { describe, expect, it } from 'vitest'
+import { hasUnescapedPassword, redactText, redactUrl } from './redact.ts'
+
+const passwords = [
+  's3cret',
+  's3@cret',
+  's3/cret',
+  's3:cret',
+  's3?cret',
+  's3#cret',
+  '53/cret',
+  's3@x/y:cret',
+  's3%40cret',
+  "s3' cret",
+  's3"$&cret',
+]
+
+describe('redactUrl', () => {
+  it.each(passwords)('removes the password %s from userinfo and from the query', (password) => {
+    expect(redactUrl(`postgres://ada:${password}@db:5432/shop?sslmode=require`)).toBe('postgres://ada@db:5432/shop?sslmode=require')
+    expect(redactUrl(`postgres://ada@db:5432/shop?password=${password}&sslmode=require`)).toBe(
+      'postgres://ada@db:5432/shop?sslmode=require',
+    )
+    expect(redactUrl(`redis://ada:${password}@[::1]:6379?db=1&password=${password}`)).toBe('redis://ada@[::1]:6379?db=1')
+  })
+
+  it.each(['pass', 'PWD', 'sslpassword', 'sentinelPassword', 'access_token', '%70assw%6Frd', 'password2'])('removes ?%s=', (name) => {
+    expect(redactUrl(`redis://db:6379/0?${name}=s3cret`)).toBe('redis://db:6379/0')
+  })
+
+  it.each([
+    ['redis://:s3cret@db', 'redis://db'],
+    ['ada:s3cret@db:6379', 'ada@db:6379'],
+    ['db:6379?password=s3cret', 'db:6379'],
+    ['/run/redis.sock?password=s3cret', '/run/redis.sock'],
+    ['postgres:///shop?host=/run&password=s3cret', 'postgres:///shop?host=/run'],
+    ['postgres://ada@corp:s3cret@db/shop', 'postgres://ada@corp@db/shop'],
+    ['jdbc:mysql://ada:s3cret@db/shop', 'jdbc:mysql://ada@db/shop'],
+    ['redis://ada:s3cret', 'redis://ada'],
+    ['mysql://db/shop?ssl={"passphrase":"s3cret"}&charset=utf8', 'mysql://db/shop?charset=utf8'],
+    ["host=db password = 's3 \\' cret' user=ada", 'host=db user=ada'],
+  ])('turns %s into %s', (url, redacted) => {
+    expect(redactUrl(url)).toBe(redacted)
+  })
+
+  it.each([
+    'http://127.0.0.1:2379',
+    'redis://[::1]:6379/0',
+    'postgres://ada@db:5432/shop',
+    'postgres://db:5432/shop?user=ada@corp',
+    'file:///app/node_modules/@scope/a.js:1:2',
+    'localhost:6379',
+  ])('leaves %s unchanged', (url) => {
+    expect(redactUrl(url)).toBe(url)
+    expect(hasUnescapedPassword(url)).toBe(false)
+  })
+})
+
+describe('redactText', () => {
+  it('redacts every URL and keeps the punctuation around it', () => {
+    expect(redactText("'redis://a:s3cret@x', then (mysql://y/?pwd=s3cret).")).toBe("'redis://a@x', then (mysql://y/).")
+  })
+
+  it.each(passwords)('removes %s when the text quotes an argument, also as JSON', (password) => {
+    const url = `redis://ada:${password}@db`
+    expect(redactText(`${url} or ${JSON.stringify(url)}`, [`--queue=${url}`])).toBe('redis://ada@db or "redis://ada@db"')
+  })
+
+  it('keeps the placeholders of usage messages', () => {
+    const usage = 'use redis://USER:PASSWORD@HOST or redis://HOST:PORT'
+    expect(redactText(usage)).toBe(usage)
+  })
+})
+
+it('hasUnescapedPassword finds the characters that end the authority of a URL', () => {
+  const unescaped = passwords.filter((password) => hasUnescapedPassword(`redis://ada:${password}@db:6379/0?name=a@b`))
+  expect(unescaped).toEqual(['s3/cret', 's3?cret', 's3#cret', '53/cret', 's3@x/y:cret'])
+})
