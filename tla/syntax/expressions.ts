@@ -11,6 +11,9 @@ const prefixKinds = new Map([
 ] as const)
 
 export abstract class ExpressionParser extends Cursor {
+  /** Index of the token that follows the most recent OTHER arm. */
+  #afterOther = -1
+
   /** One of those of LET. */
   abstract definition(): Definition
 
@@ -175,20 +178,29 @@ export abstract class ExpressionParser extends Cursor {
     return { place, kind: sign === '/\\' ? 'and' : 'or', parts }
   }
 
+  /**
+   * As in SANY, an arm belongs to the innermost CASE that is still open, whatever its indentation. A CASE is closed by its OTHER arm,
+   * by a closing delimiter, or by the end of the bulleted item that contains it.
+   */
   #cases(place: SourcePlace): Expression {
     const arms: (readonly [Expression, Expression])[] = []
-    let other: Expression | null = null
     do {
       if (this.skip('OTHER')) {
         this.take('->')
-        other = this.expression()
-      } else {
-        const test = this.expression()
-        this.take('->')
-        arms.push([test, this.expression()])
+        const other = this.expression()
+        this.#afterOther = this.at
+        return { place, kind: 'case', arms, other }
       }
+      const test = this.expression()
+      this.take('->')
+      arms.push([test, this.expression()])
     } while (!this.isFenced && this.skip('[]'))
-    return { place, kind: 'case', arms, other }
+    return { place, kind: 'case', arms, other: null }
+  }
+
+  override fail(expected: string): never {
+    const isStrayArm = this.at === this.#afterOther && this.is('[]')
+    return super.fail(isStrayArm ? 'no further arm, since OTHER must be the last arm of its CASE' : expected)
   }
 
   #set(place: SourcePlace): Expression {
