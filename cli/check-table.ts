@@ -12,6 +12,7 @@ import { progressBeside } from './progress.ts'
 import { type CheckRequest, quoted, reproduceCommand } from './reproduce.ts'
 import { tableMarkdown, tableText } from './table-text.ts'
 import { type Saved, saveTrace } from './trace-file.ts'
+import { warningsText } from './warnings.ts'
 
 /** How to print: as text by default. */
 export interface TableFormat {
@@ -30,10 +31,13 @@ export async function checkTables(request: CheckRequest, { json, markdown, sprea
   const results = await judgeTables(model, names, request, progress, io, await spreadingFor(loaded))
   const { written, failure } = out === undefined ? { written: [] } : saveTraces(results, out, io, loaded)
   if (json) io.stdout.write(`${JSON.stringify(document(model, results), null, 2)}\n`)
-  else if (markdown) io.stdout.write(results.map(tableMarkdown).join('\n'))
-  else {
+  else if (markdown) {
+    io.stdout.write(results.map(tableMarkdown).join('\n'))
+    // Standard output is pasted into documents.
+    io.stderr.write(warningsText(warningsOf(results), { ...printingTo(io), colour: false }))
+  } else {
     const printing = printingTo(io)
-    const texts = results.map((result) => tableText(result, request.model, printing))
+    const texts = results.map((result) => `${tableText(result, request.model, printing)}${warningsText(result.warnings, printing)}`)
     if (out !== undefined)
       texts.push(
         `${plural(written.length, 'trace')} in ${out}${written[0] === undefined ? '' : `; to draw one: counterpoint show ${quoted(written[0])}`}\n`,
@@ -89,7 +93,11 @@ function document({ name }: Model, results: readonly TableResult[]): object {
     ...result,
     cells: result.cells.map((cell) => ({ ...cell, checks: cell.checks.map(checks) })),
   }))
-  return { model: name, verdict: worst(results), tables }
+  return { model: name, verdict: worst(results), tables, warnings: warningsOf(results) }
+}
+
+function warningsOf(results: readonly TableResult[]): string[] {
+  return [...new Set(results.flatMap(({ warnings }) => warnings))]
 }
 
 function worst(results: readonly TableResult[]): Verdict {

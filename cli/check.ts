@@ -2,6 +2,7 @@
 import { type Command as Commander, Option } from 'commander'
 import { checkedProgram } from '../checker/check.ts'
 import type { Strategy } from '../checker/index.ts'
+import { findIneffectiveOptions } from '../checker/option-warnings.ts'
 import { checkOptionNames } from '../checker/options.ts'
 import { foundBy } from '../checker/result.ts'
 import { pick } from '../core/collections.ts'
@@ -225,7 +226,7 @@ function requestOf(model: string, flags: Flags): CheckRequest {
   }
 }
 
-async function runCheck(request: CheckRequest, { json = false, html, disk, resume }: Flags, given: Io): Promise<number> {
+async function runCheck(request: CheckRequest, { json = false, html, disk, resume, set = [] }: Flags, given: Io): Promise<number> {
   const writes: readonly OutputFile[] = [
     ['--out', request.out],
     ['--html', html],
@@ -244,10 +245,11 @@ async function runCheck(request: CheckRequest, { json = false, html, disk, resum
   // Before the search, as whoever installs the package anew in the meantime must not lose the result.
   const saving = request.out === undefined ? null : await import('./trace-file.ts')
   const pages = html === undefined ? null : await import('../traces/html/index.ts')
-  const workers = workersFor(request, kept !== undefined)
-  const searched = await search(loaded.model, { ...request, workers, ...(kept && { journal: kept.journal }) }, json, io)
+  const threads = workersFor(request, kept !== undefined)
+  const searched = await search(loaded.model, { ...request, threads, ...(kept && { journal: kept.journal }) }, json, io)
   const { minimal } = searched
-  const result = { ...searched.result, warnings: [...searched.result.warnings, ...(kept?.warnings ?? [])] }
+  const replaced = findIneffectiveOptions({ kind: 'assignments', flag: '--set', values: set })
+  const result = { ...searched.result, warnings: [...searched.result.warnings, ...replaced, ...(kept?.warnings ?? [])] }
   const { written, failure }: Saved = saving?.saveTraces(result, request.out, io, loaded) ?? { written: [] }
   if (json) io.stdout.write(`${JSON.stringify(result, null, 2)}\n`)
   else io.stdout.write(reportText(result, instance, { request, written, minimal, printing }))

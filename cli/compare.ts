@@ -13,6 +13,7 @@ import { judgeTables } from './judge-tables.ts'
 import { progressBeside } from './progress.ts'
 import { commandText, modelOptions, quoted } from './reproduce.ts'
 import { grid } from './table-text.ts'
+import { warningsText } from './warnings.ts'
 
 const tableName = 'comparison'
 
@@ -124,7 +125,7 @@ function comparisonText(result: TableResult, { width, colour }: Printing): strin
     ...wrap([span(isLong ? `${searched}; compare a few of them, or add --html FILE, to see why` : `${searched}. To see why:`)], { width }),
     ...(isLong ? [] : reasons),
   ]
-  return printed(lines, colour)
+  return `${printed(lines, colour)}${warningsText(result.warnings, { width, colour })}`
 }
 
 function settingsText(constants: TableResult['rows'][number]['constants']): string {
@@ -158,7 +159,7 @@ function commandFor({ constants: given, bugs, verdict }: CellCheck, property: st
   )
 }
 
-function document({ rows, cells }: TableResult): object {
+function document({ rows, cells, warnings }: TableResult): object {
   return {
     systems: rows.map(({ name, constants }) => ({
       name,
@@ -168,5 +169,6 @@ function document({ rows, cells }: TableResult): object {
         return row === name ? [{ promise: column, word, property, command: shown === undefined ? null : commandFor(shown, property) }] : []
       }),
     })),
+    warnings,
   }
 }

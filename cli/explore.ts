@@ -1,17 +1,19 @@
 /** `counterpoint explore`: walks the state space of a model in a browser. */
 import { join } from 'node:path'
 import { program } from '../checker/index.ts'
+import { findIneffectiveOptions } from '../checker/option-warnings.ts'
 import { UserError } from '../core/errors.ts'
 import { openBrowser, startExplorer } from '../traces/explorer/index.ts'
 import type { TraceDocument } from '../traces/index.ts'
 import { assigned, type Command, collect } from './command.ts'
 import { withConfiguration } from './configuration.ts'
 import { requireWritableFolder } from './files.ts'
-import { exitStatus, type Io } from './io.ts'
+import { exitStatus, type Io, printingTo } from './io.ts'
 import { loadModel } from './load-model.ts'
 import { whole } from './quantities.ts'
 import { commandText, modelOptions, quoted } from './reproduce.ts'
 import { freeName, saveTrace } from './trace-file.ts'
+import { warningsText } from './warnings.ts'
 
 interface Flags {
   readonly set?: readonly string[]
@@ -60,6 +62,9 @@ async function explore(name: string, { set = [], bug = [], property = [], ...fla
     return name
   }
   const explorer = await startExplorer(instance, { save, command, ...(flags.port !== undefined && { port: flags.port }) })
+  io.stderr.write(
+    warningsText(findIneffectiveOptions({ kind: 'assignments', flag: '--set', values: set }), { ...printingTo(io), colour: false }),
+  )
   const url = `${explorer.url}${hash}`
   io.stdout.write(`exploring ${model.name}; press Ctrl-C to stop\n${url}\n`)
   if (flags.open === true && !(await openBrowser(url)))

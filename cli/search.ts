@@ -1,6 +1,6 @@
 /** Runs a check in slices, between which progress is drawn and an interrupt can be heard. */
-import { checkedProgram } from '../checker/check.ts'
-import { type CheckResult, explore, type Model } from '../checker/index.ts'
+import { addOptionWarnings, checkedProgram, exploreWithoutOptionWarnings } from '../checker/check.ts'
+import type { CheckResult, Model } from '../checker/index.ts'
 import { checkOptionNames } from '../checker/options.ts'
 import { foundBy } from '../checker/result.ts'
 import { canShareWalks } from '../checker/search/walk-shares.ts'
@@ -18,6 +18,11 @@ export interface Searched {
   readonly minimal: boolean | null
 }
 
+interface SearchRequest extends CheckRequest {
+  /** The number of threads to use; 1 by default. `workers` remains what the user asked for, if anything. */
+  readonly threads?: number
+}
+
 /** How long counterexamples are minimized at most; of tens of thousands of steps, each one would be tried with all others. */
 const minimizingMs = 10_000
 
@@ -25,16 +30,18 @@ const minimizingMs = 10_000
  * Searches, and minimizes what was found.
  * @param signal ends it, in place of Ctrl-C
  */
-export async function search(model: Model, request: CheckRequest, json: boolean, io: Io, signal?: AbortSignal): Promise<Searched> {
-  const { strategy = 'bfs', minimize = strategy !== 'bfs', workers = 1 } = request
+export async function search(model: Model, given: SearchRequest, json: boolean, io: Io, signal?: AbortSignal): Promise<Searched> {
+  const { threads: workers = 1, ...asked } = given
+  const request = { ...asked, workers }
+  const { strategy = 'bfs', minimize = strategy !== 'bfs' } = request
   const progress = progressBeside(json, io, strategy)
   const interruption = signal === undefined ? interruptible(io, progress) : { signal, end: () => {} }
   try {
     const options = pick(request, checkOptionNames)
     const isShared = workers > 1 && strategy !== 'bfs' && canShareWalks(checkedProgram(model, options), options)
     const walked = isShared && (await (await import('./sweep/walks.ts')).walkTogether(model, request, progress, interruption.signal, io))
-    const run = explore(model, { ...options, ...(walked && { walked }), signal: interruption.signal })
-    const result = await inSlices(run, progress.report)
+    const run = exploreWithoutOptionWarnings(model, { ...options, ...(walked && { walked }), signal: interruption.signal })
+    const result = addOptionWarnings(await inSlices(run, progress.report), model, asked, true)
     if (!minimize || foundBy(result).length === 0 || interruption.signal.aborted) return { result, minimal: null }
     let stopped = false
     const now = clock(io)

@@ -92,12 +92,6 @@ describe('the summary of a check', () => {
     expect(summary({ actions, limit: 'states' })).toContain('crash       0                  0  not enabled so far\n')
   })
 
-  it('points out fields that look misspelt', () => {
-    expect(summary({ misspelt: ['node[1] has no "trem"; did you mean "term"?'] })).toContain(
-      '\nmisspelt? node[1] has no "trem"; did you mean "term"?\n',
-    )
-  })
-
   it('lists the slots with the most values first', () => {
     expect(summary({ slots: { few: 2, many: 12345, some: 70 } })).toContain(
       'slot  distinct values\nmany           12,345\nsome               70\nfew                 2\n',
@@ -132,6 +126,7 @@ describe('the summary of a check', () => {
 describe('the verdict', () => {
   it('says what it rests on', () => {
     expect(verdict({})).toBe('✓ holds: every property holds; all 56 reachable states explored\n')
+    expect(verdict({ witness: 'commits' })).toBe('✓ holds: commits has a witness; 56 states explored\n')
     expect(verdict({ outside: 3 })).toBe('✓ holds: every property holds; all 56 states within the boundary explored\n')
     const properties = {
       safe: property('always', 'violated'),

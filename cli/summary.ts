@@ -1,5 +1,6 @@
 /** The result of a check for people: verdicts first, then what was covered, then what it took. */
 import { match, P } from 'ts-pattern'
+import { describeBuiltInChecks, isPlaceholder } from '../checker/coverage.ts'
 import type { CheckResult, Limit, Model, Program, PropertyResult, Trace, Verdict } from '../checker/index.ts'
 import { falseText, livenessKinds } from '../checker/language/properties.ts'
 import { foundBy, statesSeen, toldApart } from '../checker/result.ts'
@@ -69,14 +70,15 @@ export function summaryText(result: CheckResult, program: Program, { width, colo
 /** Why the whole check has its verdict. */
 export function whyText(result: CheckResult): string {
   const names = Object.entries(result.properties).flatMap(([name, { verdict }]) => (verdict === 'violated' ? [name] : []))
-  const every = result.unchecked.length === 0 ? 'every property' : 'every checked property'
+  const held = describeBuiltInChecks(result) ?? (result.unchecked.length === 0 ? 'every property holds' : 'every checked property holds')
   const [seen, orbits] = [statesSeen(result), result.symmetry === null ? '' : `, as ${plural(result.symmetry.orbits, 'orbit')}`]
   const apart = toldApart(result)
   const why = match(result)
-    .with({ verdict: 'holds', outside: 0 }, () => `${every} holds; all ${plural(seen, 'reachable state')}${apart} explored${orbits}`)
+    .with({ verdict: 'holds', witness: P.string }, ({ witness }) => `${witness} has a witness; ${plural(seen, 'state')} explored${orbits}`)
+    .with({ verdict: 'holds', outside: 0 }, () => `${held}; all ${plural(seen, 'reachable state')}${apart} explored${orbits}`)
     .with({ verdict: 'holds' }, ({ properties }) => {
       const ignores = Object.values(properties).some(({ kind, message }) => isLiveness(kind) && message !== null)
-      const within = `${every} holds; all ${plural(seen, 'state')} within the boundary${apart} explored${orbits}`
+      const within = `${held}; all ${plural(seen, 'state')} within the boundary${apart} explored${orbits}`
       return ignores ? `${within}; executions that leave it are ignored` : within
     })
     .with({ verdict: 'violated' }, () => names.join(', '))
@@ -104,18 +106,14 @@ const limitReasons: Readonly<Record<Limit, (result: CheckResult) => string>> = {
 }
 
 /** @param isEarly whether the search stopped at a violation: what it has not decided then takes a line */
-function propertyRows({ properties, unchecked, unasked, misspelt }: CheckResult, width: number, isEarly: boolean): StyledText[] {
-  const undecided = Object.values(properties).filter(({ verdict }) => verdict === 'inconclusive').length
+function propertyRows({ properties, unchecked }: CheckResult, width: number, isEarly: boolean): StyledText[] {
+  const shown = Object.entries(properties).filter(([name, property]) => !isPlaceholder(name, property))
+  const undecided = shown.filter(([, { verdict }]) => verdict === 'inconclusive').length
   const isFolded = isEarly && undecided > 1
-  const names = Object.keys(properties)
+  const names = shown.map(([name]) => name)
   const column = Math.min(Math.max(0, ...names.map(textWidth)), 28)
-  const remarks = [
-    ...(unchecked.length === 0 ? [] : [`not checked: ${unchecked.join(', ')}`]),
-    ...unasked.map((name) => `${name} says nothing: no state satisfies its first condition`),
-    ...misspelt.map((field) => `misspelt? ${field}`),
-  ]
-  const others = remarks.flatMap((remark) => wrap([span(visible(remark), 'yellow')], { width, indent: 2 }))
-  const rows = Object.entries(properties).flatMap(([name, property]) => {
+  const others = unchecked.length === 0 ? [] : wrap([span(visible(`not checked: ${unchecked.join(', ')}`), 'yellow')], { width, indent: 2 })
+  const rows = shown.flatMap(([name, property]) => {
     if (isFolded && property.verdict === 'inconclusive') return []
     const { mark, style } = verdictMarks[property.verdict]
     const sentence = [property.sentence, outcome(name, property)].filter((part) => part !== '').join(' ')
@@ -154,7 +152,6 @@ function coverage(result: CheckResult, program: Program, stopped: boolean): Styl
   const states = `${symmetry === null ? '' : `${plural(symmetry.orbits, 'orbit')} of `}${plural(statesSeen(result), 'distinct state')}`
   lines.push(`${states}${walked}, ${counted(generated)} generated, depth ${counted(depth)}`)
   if (result.alikeBy !== null) lines.push(`states that ${result.alikeBy} does not tell apart count as one, and the first is explored`)
-  if (result.unreduced !== null) lines.push(`explored without symmetry: ${result.unreduced}`)
   if (symmetry !== null) lines.push('all other counts are of the one state of each orbit that was explored')
   if (limit !== null && strategy === 'bfs' && levels.length > 0)
     lines.push(`all states up to depth ${counted(Math.max(levels.length - 1, 0))} were explored`)

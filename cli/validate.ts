@@ -1,4 +1,5 @@
 /** `counterpoint validate`: is there a path of a model that explains the log of a real run? */
+import { findIneffectiveOptions } from '../checker/option-warnings.ts'
 import { UserError } from '../core/errors.ts'
 import { counted } from '../core/text/quantities.ts'
 import type { LogHeader, ValidateOptions, Validation } from '../traces/index.ts'
@@ -15,6 +16,7 @@ import { progressBeside } from './progress.ts'
 import { duration, elapsed, size, whole } from './quantities.ts'
 import { quoted } from './reproduce.ts'
 import { saveTrace } from './trace-file.ts'
+import { warningsText } from './warnings.ts'
 
 interface Flags {
   readonly model?: string
@@ -81,12 +83,14 @@ async function runValidate(file: string, flags: Flags, given: Io): Promise<numbe
     progress.clear()
     interruption.end()
   }
+  const replaced = findIneffectiveOptions({ kind: 'assignments', flag: '--set', values: flags.set ?? [] })
+  const warnings = [...validation.warnings, ...replaced]
   if (flags.out !== undefined) saveTrace(validation.trace, flags.out, io, loaded)
-  if (json) io.stdout.write(`${JSON.stringify({ file, ...validation }, null, 2)}\n`)
+  if (json) io.stdout.write(`${JSON.stringify({ file, ...validation, warnings }, null, 2)}\n`)
   else {
     const printing = { where: file, ...printingTo(io) }
     const see = flags.out === undefined || flags.out === '-' ? '' : `\ndraw the path: counterpoint show ${quoted(flags.out)}\n`
-    io.stdout.write(`${showValidation(validation, printing)}${see}`)
+    io.stdout.write(`${showValidation(validation, printing)}${warningsText(warnings, printing)}${see}`)
   }
   return validation.limit === 'interrupted' ? exitStatus.interrupted : statuses[validation.verdict]
 }

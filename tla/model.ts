@@ -1,4 +1,5 @@
 /** Specifications as models like any other. */
+import { assumptionsProperty } from '../checker/coverage.ts'
 import { defineModel, type Json, type Model, type Property } from '../checker/index.ts'
 import type { Action } from '../checker/language/actions.ts'
 import type { TlcWords } from '../checker/language/model.ts'
@@ -234,7 +235,10 @@ function propertiesOf(
       all[count === 0 ? name : `${name}.${count + 1}`] = { ...property, sentence, partOf: name }
     }
   }
-  if (Object.keys(all).length === 0) all['assumptions'] = on.always('every ASSUME is true', () => true)
+  if (Object.keys(all).length === 0) {
+    const { name, sentence, emptySentence } = assumptionsProperty
+    all[name] = on.always(specification.hasAssumptions ? sentence : emptySentence, () => true)
+  }
   const { asserts } = specification
   if (asserts !== null) all['Assert'] = on.always('no Assert fails in a step', asserts)
   return all

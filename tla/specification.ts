@@ -102,6 +102,10 @@ export class Specification {
     for (const name of this.#configuration.invariants) look(this.#named(name))
   }
 
+  get hasAssumptions(): boolean {
+    return this.#modules.assumptions.length > 0
+  }
+
   #checkAssumptions(): void {
     for (const { body, scope } of this.#modules.assumptions)
       if (!this.#compiler.test(body, scope, 'now').run())

@@ -1,4 +1,5 @@
 /** The report of a check: the first counterexample, or the witness, where there is one, and what was explored. */
+import { describeBuiltInChecks, nothingChecked } from '../../checker/coverage.ts'
 import type { CheckResult, Program } from '../../checker/index.ts'
 import { foundBy, statesSeen, toldApart } from '../../checker/result.ts'
 import { counted, plural } from '../../core/text/quantities.ts'
@@ -15,9 +16,7 @@ import { modelFacts, traceReport } from './trace-report.ts'
  */
 export function checkReport(result: CheckResult, instance: Program, command: string, next?: readonly NextCommand[]): ReportDocument {
   const { header, views } = buildReport(result, instance, command, next)
-  // Results that an earlier release stored as JSON have no warnings.
-  const { warnings = [] } = result
-  return { header: { ...header, warnings }, views }
+  return { header: { ...header, warnings: result.warnings }, views }
 }
 
 function buildReport(result: CheckResult, instance: Program, command: string, next?: readonly NextCommand[]): ReportDocument {
@@ -69,6 +68,12 @@ function outcomeOf(result: CheckResult): {
   if (verdict === 'holds') {
     const apart = toldApart(result)
     const where = `${outside === 0 ? '' : ' within the boundary'}${apart}`
+    const builtIn = describeBuiltInChecks(result)
+    if (builtIn !== null) {
+      const rule = `${plural(states, 'state')}${where} explored`
+      const tone = builtIn === nothingChecked ? 'unsure' : 'good'
+      return { tone, headline: `holds: ${builtIn}`, rule, sentence: `${name} holds: ${builtIn}; ${rule}` }
+    }
     const headline = `holds${sizeText(constants)}, in ${states === 1 ? 'its only state' : `all ${counted(states)} states`}${where}`
     const rule = `${heldText(Object.keys(properties), unchecked)}, in every ${outside === 0 ? 'reachable state' : 'state within the boundary'}${apart}`
     return { tone: 'good', headline, rule, sentence: `${name} holds: ${rule}` }

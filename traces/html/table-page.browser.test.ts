@@ -19,8 +19,9 @@ function tableOf(text: string): TableDocument {
     rows,
     columns,
     words: [{ name: 'lost', value: text }],
+    warnings: [text],
     cells: [...cells.slice(0, -1), last],
-    reports: [{ header: { ...header, opening }, views }],
+    reports: [{ header: { ...header, opening, warnings: [text] }, views }],
     cost: 'one search',
     next: [{ what: 'Make this page', command: text }],
   }
@@ -39,6 +40,7 @@ describe.skipIf(browserProgram === null)(`the page of a table${browserProgram ==
       // Three columns and two rows: what there is less of stands side by side.
       await expect.poll(() => page.locator('.words thead th').count()).toBe(2)
       expect(await page.locator('.words a').allInnerTexts()).toEqual(['lost'])
+      expect(await page.locator('.warning bdi').allTextContents()).toEqual([text])
       for (const colorScheme of ['light', 'dark'] as const) {
         await page.emulateMedia({ colorScheme })
         expect(await seriousFaults(page)).toEqual([])

@@ -9,6 +9,7 @@ import { Space } from '../../checker/engine/space.ts'
 import type { Limit } from '../../checker/index.ts'
 import { type Model, type ProgramOptions, program, type TraceStep, UserError } from '../../checker/index.ts'
 import type { StateShape } from '../../checker/language/state.ts'
+import { findIneffectiveOptions } from '../../checker/option-warnings.ts'
 import { limits } from '../../checker/search/limits.ts'
 import { findInitial } from '../../checker/search/search.ts'
 import { type OptionNames, requireOptions } from '../../core/history-options.ts'
@@ -71,6 +72,8 @@ export interface Validation {
   /** Pairs of an event and a state that the search met. */
   readonly pairs: number
   readonly seconds: number
+  /** A complete sentence for each option that had no effect. */
+  readonly warnings: readonly string[]
 }
 
 /**
@@ -134,6 +137,7 @@ export function* validating(
     failure: constraint === undefined ? null : failureAt(search, space, constraint, events[search.explained] as LogEvent),
     pairs: search.pairs,
     seconds: bounds.seconds(),
+    warnings: findIneffectiveOptions({ kind: 'validate', options }),
   }
 }
 

@@ -54,7 +54,7 @@ function OpeningLines({ header, opening }: { readonly header: ReportHeader; read
   )
 }
 
-function Warnings({ warnings = [] }: { readonly warnings: ReportHeader['warnings'] }): JSX.Element {
+export function Warnings({ warnings = [] }: { readonly warnings: ReportHeader['warnings'] }): JSX.Element {
   return (
     <>
       {warnings.map((warning) => (

@@ -3,6 +3,7 @@ import type { JSX } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import type { TableDocument, WordCell } from '../../document.ts'
 import { NextCommands } from '../command.tsx'
+import { Warnings } from '../header.tsx'
 import { usePlace } from '../place.ts'
 import { Report } from '../report.tsx'
 import { Scrolled } from '../scrolled.tsx'
@@ -53,6 +54,7 @@ function Words({ table }: { readonly table: TableDocument }): JSX.Element {
           Found by {cost}. Underlined words lead to the steps that show them; the others hold in every state that can be reached
           {cells.some(({ word }) => word.startsWith('?')) && ', but for those with a question mark, which are not decided'}.
         </p>
+        <Warnings warnings={table.warnings} />
       </header>
       <main>
         <Scrolled label={about}>

@@ -1,0 +1,104 @@
+import { describe, expect, it } from 'vitest'
+import { findCoverageWarnings } from './coverage.ts'
+import { type CheckOptions, cell, cells, check, defineModel, ids, judgeTable, type Model, program } from './index.ts'
+import { findIneffectiveOptions } from './option-warnings.ts'
+
+function flags(isFair: boolean): Model {
+  return defineModel({
+    name: 'flags',
+    about: 'Two processes raise a flag each',
+    state: () => ({ raised: cells(2, false as boolean) }),
+    actions: (on) => ({
+      raise: on.action({
+        each: ids(2),
+        ...(isFair && { fair: 'weak' as const }),
+        when: (s, i) => !s.raised[i],
+        then: (s, i) => {
+          s.raised[i] = true
+        },
+      }),
+    }),
+    properties: (on) => ({
+      safe: on.always('there are two flags', (s) => s.raised.length === 2),
+      both: on.sometimes('both are raised', (s) => s.raised.every(Boolean)),
+      live: on.eventually('both are raised in the end', (s) => s.raised.every(Boolean)),
+      vacuous: on.leadsTo(
+        'a third flag is answered',
+        (s) => s.raised.length === 3,
+        () => false,
+      ),
+    }),
+    tables: {
+      vacuity: { about: 'A vacuous cell', rows: { row: {} }, columns: { column: { property: 'vacuous' } }, expect: { row: ['holds'] } },
+    },
+  })
+}
+
+const model = flags(true)
+const warningsOf = (options: CheckOptions): readonly string[] => check(model, { properties: ['safe'], ...options }).warnings
+
+describe('options', () => {
+  it.each<[CheckOptions, RegExp]>([
+    [{ seed: 7 }, /^--seed has no effect: .* not to bfs\.$/],
+    [{ strategy: 'dfs', seed: 7 }, /^--seed has no effect: .* not to dfs\.$/],
+    [{ walks: 3 }, /^--walks has no effect/],
+    [{ bugDepth: 2 }, /^--bug-depth \(bugDepth\) has no effect/],
+    [{ strategy: 'random', walks: 3, bugDepth: 2 }, /^--bug-depth .* not to random\.$/],
+    [{ strategy: 'dfs', workers: 2 }, /^--workers has no effect: a depth-first search/],
+    [{ strategy: 'pct', walks: 3, workers: 2 }, /^--workers has no effect: only the command line/],
+    [{ fairness: false }, /^--no-fairness .* none was checked\.$/],
+    [{ properties: [], witness: 'both', maxViolations: 2 }, /^--max-violations .* witness/],
+  ])('%o is accepted with a warning', (options, warning) => {
+    expect(warningsOf(options)).toEqual([expect.stringMatching(warning)])
+  })
+
+  it.each<CheckOptions>([
+    {},
+    { strategy: 'bfs', workers: 1, fairness: true, symmetry: false, checkPurity: true, maxViolations: 1 },
+    { workers: 2, maxDepth: 9, maxStates: 99, maxViolations: 2 },
+    { strategy: 'random', seed: 7, walks: 3 },
+    { strategy: 'pct', seed: 7, walks: 3, bugDepth: 2, workers: 1 },
+    { properties: ['live'], fairness: false },
+  ])('%o causes no warning', (options) => {
+    expect(warningsOf(options)).toEqual([])
+  })
+
+  it('ignoring fairness warns if the model declares none', () => {
+    expect(check(flags(false), { properties: ['live'], fairness: false }).warnings).toEqual([expect.stringMatching(/declares no fairness/)])
+  })
+
+  it('workers warn if a large breadth-first search could not use them', () => {
+    const result = { ...check(model), distinct: 1_000_000 }
+    const use = { kind: 'check', options: { workers: 2 }, buildProgram: () => program(model), hasWalkThreads: false } as const
+    expect(findIneffectiveOptions({ ...use, result })).toEqual([expect.stringMatching(/^--workers has no effect: the search used one/)])
+    expect(findIneffectiveOptions({ ...use, result: { ...result, workers: 2 } })).toEqual([])
+  })
+})
+
+describe('coverage', () => {
+  const counter = (isDone: boolean): Model =>
+    defineModel({
+      name: 'counter',
+      about: 'Has no properties',
+      state: () => ({ n: cell(0) }),
+      actions: (on) => ({ up: on.action({ when: (s) => s.n < 2, then: (s) => void s.n++ }) }),
+      properties: () => ({}),
+      ...(isDone && { done: () => true }),
+    })
+
+  it('a model without properties keeps its verdict and warns', () => {
+    expect(check(counter(false))).toMatchObject({ verdict: 'inconclusive', warnings: [expect.stringContaining('nothing was checked.')] })
+    expect(check(counter(true))).toMatchObject({ verdict: 'holds', warnings: [expect.stringContaining('except for deadlock')] })
+  })
+
+  it('a field that looks misspelt warns', () => {
+    const misspelt = ['node[1] has no "trem"; did you mean "term"?']
+    expect(findCoverageWarnings({ ...check(model), unasked: [], misspelt }, false)).toEqual([`A field may be misspelt: ${misspelt[0]}`])
+  })
+
+  it('a vacuous property warns in a check and in a table', () => {
+    const warnings = ['Property vacuous says nothing: no state satisfies its first condition.']
+    expect(check(model)).toMatchObject({ unasked: ['vacuous'], warnings })
+    expect(judgeTable(model, 'vacuity')).toMatchObject({ verdict: 'holds', warnings })
+  })
+})
