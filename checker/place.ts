@@ -9,16 +9,20 @@ export interface Frame {
   readonly column: string
 }
 
+/** A file URL, a POSIX path or a Windows path, then line and column. Paths may contain spaces and parentheses. */
+const position = String.raw`((?:file:\/\/|\/|[A-Za-z]:[\\/]|\\\\).*):(\d+):(\d+)`
+const anonymousFrame = new RegExp(String.raw`^\s+at (?:async )?${position}$`)
+/** A frame of `eval` code has two positions, and does not match. */
+const namedFrame = new RegExp(String.raw`^\s+at (?!.*\(eval at ).*? \(${position}\)$`)
+
 /** The frames of a stack that are in files, innermost first. */
 export function framesOf(error: Error): Frame[] {
-  const frames = (error.stack ?? '').matchAll(
-    /\(?((?:file:\/\/)?\/[^\s()]+?|file:\/\/\/?\w:[^\s()]+?|\w:\\[^()]+?)(?:\?[^\s():]*)?:(\d+):(\d+)\)?$/gm,
-  )
-  return [...frames].map(([, file = '', line = '', column = '']) => ({
-    file: file.startsWith('file:') ? fileURLToPath(file) : file,
-    line,
-    column,
-  }))
+  return (error.stack ?? '').split('\n').flatMap((text) => {
+    const [, location, line = '', column = ''] = anonymousFrame.exec(text) ?? namedFrame.exec(text) ?? []
+    if (location === undefined) return []
+    // Loaders append a query to the path to defeat the module cache.
+    return [{ file: location.startsWith('file:') ? fileURLToPath(location) : location.replace(/\?[\w-]+=[^\\/]*$/, ''), line, column }]
+  })
 }
 
 /** Monitors of models run in `properties`, predicates that people type run in the explorer, and what implementations say of a model in `traces/fuzz`. */
