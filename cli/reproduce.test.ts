@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process'
 import { describe, expect, it } from 'vitest'
 import { quoted, reproduceCommand } from './reproduce.ts'
 
@@ -37,6 +38,11 @@ describe('the command that reproduces a check', () => {
     expect(command).toBe(
       "counterpoint check './my model.ts' --set nodes=3 --set 'mode=it'\\''s' --bug a --bug b --property p --witness w --strategy dfs --max-states 10 --max-depth 20 --time 30s --memory 4g --max-violations 2 --no-fairness --symmetry --no-purity-check --no-minimize",
     )
+  })
+
+  it.each(['\x1b[45m', 'a\nb', "it's\t1\\", 'é\u202e7'])('escapes the control characters in %j, and bash restores them', (argument) => {
+    expect(quoted(argument)).not.toMatch(/[\p{Cc}\p{Cf}]/u)
+    expect(execFileSync('bash', ['-c', `printf %s ${quoted(argument)}`], { encoding: 'utf8' })).toBe(argument)
   })
 
   it('quotes what a shell would take apart', () => {

@@ -1,5 +1,6 @@
 /** The complete command that repeats a check. */
 import type { CheckOptions } from '../checker/index.ts'
+import { visible } from '../core/text/characters.ts'
 
 export interface CheckRequest extends CheckOptions {
   /** The model as the user named it. */
@@ -62,7 +63,13 @@ export function commandText(name: string, args: readonly string[], options: read
   return ['counterpoint', name, ...args, ...given].map(quoted).join(' ')
 }
 
-/** An argument as a POSIX shell reads it back. */
+/** Quotes an argument for a POSIX shell. Control and invisible characters become `$'...'` escapes, so they cannot drive the terminal. */
 export function quoted(argument: string): string {
-  return /^[\w@%+=:,./-]+$/.test(argument) ? argument : `'${argument.replaceAll("'", "'\\''")}'`
+  if (/^[\w@%+=:,./-]+$/.test(argument)) return argument
+  if (visible(argument) === argument) return `'${argument.replaceAll("'", "'\\''")}'`
+  // Octal escapes have a fixed maximum length in every shell, and bytes do not depend on the locale.
+  const escapeBytes = (character: string): string =>
+    [...Buffer.from(character)].map((byte) => `\\${byte.toString(8).padStart(3, '0')}`).join('')
+  const characters = [...argument].map((one) => (visible(one) === one ? one.replace(/['\\]/, '\\$&') : escapeBytes(one)))
+  return `$'${characters.join('')}'`
 }

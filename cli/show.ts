@@ -1,5 +1,6 @@
 /** `counterpoint show`: draws a trace. */
 import { dirname, join } from 'node:path'
+import { visible } from '../core/text/characters.ts'
 import { traceItf } from '../traces/document/itf.ts'
 import { traceMermaid } from '../traces/document/mermaid.ts'
 import { traceTlc } from '../traces/document/tlc.ts'
@@ -57,7 +58,7 @@ export const defineShow: Command = (command, io, end) => {
       for (const { form, to } of asked) {
         const options = { command: commandOf(replayed, file, model), next: nextOf(replayed, file, model, to) }
         saveText(forms[form](replayed, options), to, io, `--${form}`)
-        if (to !== '-') stdout.write(form === 'html' ? `open ${quoted(to)} in a browser\n` : `written: ${to}\n`)
+        if (to !== '-') stdout.write(form === 'html' ? `open ${quoted(to)} in a browser\n` : `written: ${visible(to)}\n`)
       }
       if (asked.length === 0) {
         const next = nextOf(replayed, file, model, 'report.html').slice(1)

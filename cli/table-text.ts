@@ -27,10 +27,15 @@ export function tableText(result: TableResult, modelName: string, { width, colou
 }
 
 export function tableMarkdown({ rows, columns, cells }: TableResult): string {
-  const line = (texts: readonly string[]): string => `| ${texts.map((text) => text.replaceAll('|', '\\|')).join(' | ')} |`
+  const line = (texts: readonly string[]): string => `| ${texts.map(escapeMarkdown).join(' | ')} |`
   const head = [line(['', ...columns.map(({ name }) => name)]), `|${'---|'.repeat(columns.length + 1)}`]
   const body = rows.map((row) => line([row.name, ...columns.map((column) => wordOf(cellAt(cells, row.name, column.name)).text)]))
   return `${[...head, ...body].join('\n')}\n`
+}
+
+/** Escapes the characters that have a meaning within a line of GitHub Flavored Markdown. Line breaks become visible escapes. */
+function escapeMarkdown(text: string): string {
+  return visible(text).replace(/[\\`*_[\]<>&|~$]/g, '\\$&')
 }
 
 interface Word {

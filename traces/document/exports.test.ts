@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { cell, check, defineModel, type Trace } from '../../checker/index.ts'
+import { cell, cells, check, defineModel, type Json, type Trace } from '../../checker/index.ts'
 import { peterson, raft, twoPhaseCommit } from '../../models/index.ts'
 import { traceItf } from './itf.ts'
 import { traceMermaid } from './mermaid.ts'
@@ -30,14 +30,49 @@ describe('a trace in Mermaid', () => {
   })
 })
 
+/** Replays the one step of a model that stores `value`. */
+function storing(value: Json): Replay {
+  const model = defineModel({
+    name: 'store',
+    about: 'Stores one value',
+    state: () => ({ slot: cells<Json>(1, null) }),
+    actions: (on) => ({
+      put: on.action({
+        each: [value],
+        then: (s, given) => {
+          s.slot[0] = given
+        },
+      }),
+    }),
+    properties: (on) => ({ empty: on.always('nothing is stored', (s) => s.slot[0] === null) }),
+  })
+  return replay(model, check(model).violations[0]?.trace as Trace)
+}
+
+it.each([
+  ['style:7?a&lt=3', 'style#58;7?a#38;lt=3'],
+  ['$$x$$', '#36;#36;x#36;#36;'],
+  ['<b>;', '#60;b#62;#59;'],
+])('Mermaid output escapes %s', (text, expected) => {
+  expect(traceMermaid(storing(text))).toContain(expected)
+})
+
 describe('a trace in ITF', () => {
+  it.each([
+    [-3, { '#bigint': '-3' }],
+    [1e22, { '#bigint': '10000000000000000000000' }],
+    [0.5, { '#unserializable': '0.5' }],
+  ])('writes the number %d in a form that ITF allows', (number, expected) => {
+    expect(JSON.parse(traceItf(storing(number))).states[1].slot).toEqual({ '#map': [[{ '#bigint': '0' }, expected]] })
+  })
+
   it('has the states of the trace, families as maps, numbers exact, and how each came about', () => {
     const replayed = counterexample(raft, 'commit-on-half')
     const { vars, states } = JSON.parse(traceItf(replayed)) as { vars: string[]; states: Record<string, unknown>[] }
     expect(states).toHaveLength(replayed.trace.steps.length + 1)
     expect(states.every((state) => vars.every((name) => name in state))).toBe(true)
     expect(states[0]).toMatchObject({ action: 'init', '#meta': { index: 0 } })
-    const server = states.at(-1)?.['server'] as { '#map': [number, { currentTerm: unknown }][] }
+    const server = states.at(-1)?.['server'] as { '#map': [unknown, { currentTerm: unknown }][] }
     expect(server['#map'][0]?.[1].currentTerm).toEqual({ '#bigint': expect.stringMatching(/^\d+$/) })
   })
 

@@ -25,7 +25,7 @@ export function traceItf(replayed: Replay | Drawable): string {
         })
         const [only] = members
         const isFamily = members.length > 1 || only?.index !== null
-        return [variable, isFamily ? { '#map': members.map(({ index, value }) => [index, value]) } : only?.value]
+        return [variable, isFamily ? { '#map': members.map(({ index, value }) => [itfValue(index), value]) } : only?.value]
       })
     const values = own === null ? Object.fromEntries(slotValues()) : own.of(own.view(state))
     return {
@@ -53,9 +53,10 @@ function elements(value: Json): unknown[] {
   return (value as readonly Json[]).map(itfValue)
 }
 
-/** Numbers are exact, an absent value is a variant, and names that ITF keeps for itself are told apart. */
+/** ITF has no fractions and no null, and reserves field names that start with `#`. */
 function itfValue(value: Json): unknown {
-  if (typeof value === 'number') return { '#bigint': String(value) }
+  if (typeof value === 'number')
+    return Number.isInteger(value) ? { '#bigint': String(BigInt(value)) } : { '#unserializable': String(value) }
   if (value === null) return { tag: 'None', value: { '#tup': [] } }
   if (Array.isArray(value)) return value.map(itfValue)
   if (typeof value !== 'object') return value

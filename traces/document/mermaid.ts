@@ -1,4 +1,5 @@
 /** A trace as a sequence diagram in Mermaid, for places that draw Markdown. */
+import { visible } from '../../core/text/characters.ts'
 import { type Drawable, drawable } from '../drawing/drawable.ts'
 import { literal } from '../drawing/literal.ts'
 import { type DrawnMessage, type SlotChange, tellStory } from '../drawing/story.ts'
@@ -38,7 +39,10 @@ function contentText({ slot, sign, argument }: SlotChange): string[] {
   return sign !== '' && slot.endsWith(']') ? [`${slot}: ${sign} ${literal(argument, 80)}`] : []
 }
 
-/** What Mermaid would take for its own: the ends of statements, entities and markup. */
+/**
+ * Escapes statement separators, entities, markup and `$$` formulas. Mermaid also looks for `style...:...#...;` before it parses, and for a
+ * leading `wrap:`. Other colons are left alone, so that `{term: 1}` stays readable in the source.
+ */
 function escaped(text: string): string {
-  return text.replace(/[#;<>%"\r\n]/g, (sign) => `#${sign.codePointAt(0)};`)
+  return visible(text).replace(/[#;<>%"&$]|:(?! )|(?<=wrap):/gi, (sign) => `#${sign.codePointAt(0)};`)
 }
