@@ -5,6 +5,7 @@ import { relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { framesOf } from '../checker/place.ts'
 import { isUserError } from '../core/errors.ts'
+import { blameAddressSpace } from './address-space.ts'
 
 /**
  * @param path the absolute path of the file
@@ -14,6 +15,8 @@ export function loadFailure(error: unknown, path: string, shown: string): string
   if (isUserError(error)) return `${shown}: ${error.message}`
   if (!(error instanceof Error)) return `${shown}: threw ${String(error)} while loading; correct the file`
   const [message = ''] = error.message.split('\n')
+  const addressSpace = /WebAssembly.*(memory|allocate)/i.test(message) ? blameAddressSpace(shown) : null
+  if (addressSpace !== null) return addressSpace
   // Of esbuild, which compiles TypeScript for tsx.
   const compiler = /^(.+):(\d+):(\d+): ERROR: (.+)$/m.exec(error.message)
   if (compiler) {

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { describe, expect, it } from 'vitest'
-import { root } from './testing/process.ts'
+import { root, shell } from './testing/process.ts'
 
 interface Coverage {
   readonly result: readonly { readonly url: string }[]
@@ -66,4 +66,13 @@ describe('loaded', () => {
     expect(files.filter((file) => needless.test(file))).toEqual([])
     expect(packages).toEqual(['commander', 'fastest-levenshtein', 'lodash', 'ts-pattern'])
   })
+})
+
+it.runIf(process.platform === 'linux')('blames the address space limit, not the model, if Node cannot load a file within it', () => {
+  const model = join(root, 'examples/lost-update.ts')
+  const run = (env: string) => shell(`ulimit -c 0 -v 4194304; ${env} $COUNTERPOINT check ${model}`, tmpdir())
+  const { status, stderr } = run('')
+  // Newer versions of Node load the file despite the limit.
+  if (status !== 1) expect([status, stderr]).toEqual([2, expect.stringMatching(/ulimit -v.*NODE_OPTIONS=--disable-wasm-trap-handler/)])
+  expect(run('NODE_OPTIONS=--disable-wasm-trap-handler').status).toBe(1)
 })

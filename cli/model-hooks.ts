@@ -39,7 +39,18 @@ export const initialize: InitializeHook<HookData> = (given) => {
   data = given
 }
 
+const resolveScheme = 'counterpoint-resolve:'
+
+/** Builds a specifier with which `import.meta.resolve` resolves an import on behalf of another module. */
+export function resolveRequest(specifier: string, parentURL: string): string {
+  return resolveScheme + Buffer.from(JSON.stringify([specifier, parentURL])).toString('hex')
+}
+
 export const resolve: ResolveHook = async (specifier, context, next) => {
+  if (specifier.startsWith(resolveScheme)) {
+    const [request, parentURL] = JSON.parse(Buffer.from(specifier.slice(resolveScheme.length), 'hex').toString()) as [string, string]
+    return resolve(request, { ...context, parentURL }, next)
+  }
   const told = (made: Import): void => data?.imports.postMessage(made)
   try {
     return seen(await next(specifier, context), context, told)

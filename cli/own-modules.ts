@@ -1,100 +1,107 @@
-/** Lets a user's files import this package by its name, whether or not it is installed beside them, and lets them be TypeScript. */
-import { existsSync, realpathSync } from 'node:fs'
+/** Lets a user's files be TypeScript, and import this package by name whether or not it is installed beside them. */
+import { existsSync, readFileSync } from 'node:fs'
 import Module, { register } from 'node:module'
 import { dirname, isAbsolute, join } from 'node:path'
-import { fileURLToPath } from 'node:url'
-import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads'
-import { type HookData, type Import, resolveWith } from './model-hooks.ts'
+import { fileURLToPath, pathToFileURL } from 'node:url'
+import { addImport, addResolvedImport, importPort, trackFileReads } from './import-graph.ts'
+import { type HookData, resolveRequest, resolveWith } from './model-hooks.ts'
+
+export { addImport, importedFiles, partsOf } from './import-graph.ts'
 
 const extension = import.meta.url.endsWith('.ts') ? 'ts' : 'js'
-/** The folder of the code that runs. */
-const code = fileURLToPath(new URL('..', import.meta.url))
 const moduleOf = (layer: string): string => new URL(`../${layer}/index.${extension}`, import.meta.url).href
 const ownModules: Readonly<Record<string, string>> = {
   counterpoint: moduleOf('checker'),
   ...Object.fromEntries(['models', 'properties', 'traces', 'tla'].map((layer) => [`counterpoint/${layer}`, moduleOf(layer)])),
 }
 
-const { port1: told, port2: imports } = new MessageChannel()
-/** What each file imports. Node names no importer where a module loads a CommonJS file, of which the hooks have told already. */
-const importsOf = new Map<string, Set<string>>()
-
-/** The files that a user's files have imported so far, and what those import. */
-export function importedFiles(): ReadonlySet<string> {
-  hear()
-  return new Set([...importsOf.values()].flatMap((files) => [...files]))
-}
-
-/** A file that was loaded, what it imports, and what that imports, except this package. */
-export function partsOf(file: string): readonly string[] {
-  hear()
-  const parts = new Set([realpathSync(file)])
-  // Those that are added are visited, too.
-  for (const part of parts) for (const next of importsOf.get(part) ?? []) if (!next.startsWith(code)) parts.add(next)
-  return [...parts]
-}
-
-/** Remembers that one file is made of another. */
-export function addImport(from: string, to: string): void {
-  importsOf.set(from, (importsOf.get(from) ?? new Set()).add(to))
-}
-
-/** Hooks in another thread tell of imports by messages. */
-function hear(): void {
-  for (let next = receiveMessageOnPort(told); next !== undefined; next = receiveMessageOnPort(told)) addModule(next.message as Import)
-}
-
-function addModule({ from = '', to }: Import): void {
-  if (to.startsWith('file:')) addImport(from.startsWith('file:') ? fileURLToPath(from) : '', fileURLToPath(to))
-}
-
 let isPrepared = false
 
-/** Once per process, and only where a user's file is loaded at all. */
+/** Installs the module hooks, once per thread. */
 export async function prepareLoading(file: string): Promise<void> {
   if (isPrepared) return
   isPrepared = true
   process.setSourceMapsEnabled(true)
   const tsx = await import('tsx/esm/api')
-  // Among the sources, the hooks are TypeScript themselves.
+  // When running from source, the hooks are TypeScript themselves.
   if (extension === 'ts') tsx.register({ tsconfig: false })
   const { registerHooks } = Module as unknown as {
     readonly registerHooks?: (hooks: { readonly resolve: ReturnType<typeof resolveWith> }) => void
   }
-  if (registerHooks === undefined)
-    register(`./model-hooks.${extension}`, import.meta.url, { data: { ownModules, imports } satisfies HookData, transferList: [imports] })
-  else registerHooks({ resolve: resolveWith(ownModules, addModule) })
-  resolveRequires()
-  // After our hooks, so that it asks them what is an ES module; the rest it compiles to CommonJS.
+  if (registerHooks === undefined) {
+    const { parse } = await import('es-module-lexer/js')
+    const data: HookData = { ownModules, imports: importPort }
+    register(`./model-hooks.${extension}`, import.meta.url, { data, transferList: [importPort] })
+    hookRequire((required) => recordStaticImports(required, parse))
+  } else {
+    registerHooks({ resolve: resolveWith(ownModules, addResolvedImport) })
+    hookRequire(() => {})
+  }
+  trackFileReads()
+  // Registered after our hooks, so that they decide what is an ES module; tsx compiles everything else to CommonJS.
   try {
-    tsx.register({ tsconfig: tsconfigOf(dirname(file)) })
+    tsx.register({ tsconfig: findTsconfig(dirname(file)) })
   } catch {
-    // It extends what is not installed, say; an import that needs it says so itself.
+    // The tsconfig may extend a package that is not installed. An import that needs its `paths` fails with an error of its own.
     tsx.register({ tsconfig: false })
   }
 }
 
-/** The nearest one, whose `paths` imports may use. */
-function tsconfigOf(folder: string): string | false {
-  const file = join(folder, 'tsconfig.json')
+function findTsconfig(directory: string): string | false {
+  const file = join(directory, 'tsconfig.json')
   if (existsSync(file)) return file
-  return dirname(folder) === folder ? false : tsconfigOf(dirname(folder))
+  return dirname(directory) === directory ? false : findTsconfig(dirname(directory))
 }
 
-/** Hooks do not see `require`, which CommonJS files and files compiled to it use. */
-function resolveRequires(): void {
+/** Module hooks do not see `require`. */
+function hookRequire(onRequire: (file: string) => void): void {
   type From = { readonly filename?: string | null } | null | undefined
   const loader = Module as unknown as { _resolveFilename: (request: string, from: From, ...rest: readonly unknown[]) => string }
   const resolve = loader._resolveFilename
   loader._resolveFilename = function (request, from, ...rest) {
+    let file: string
     try {
-      const file = resolve.call(this, request, from, ...rest)
-      if (isAbsolute(file)) addImport(from?.filename ?? '', file)
-      return file
+      file = resolve.call(this, request, from, ...rest)
     } catch (error) {
       const own = ownModules[request]
       if (own === undefined) throw error
       return fileURLToPath(own)
     }
+    if (isAbsolute(file)) {
+      addImport(from?.filename ?? '', file)
+      if (from?.filename) onRequire(file)
+    }
+    return file
+  }
+}
+
+type Lexer = (source: string) => readonly [imports: readonly { readonly n: string | undefined; readonly d: number }[], ...unknown[]]
+
+const scanned = new Set<string>(Object.values(ownModules).map((url) => fileURLToPath(url)))
+
+/** Without `registerHooks` (Node 20), the static imports of a required ES module bypass all hooks, so they are read from its source. */
+function recordStaticImports(file: string, parse: Lexer): void {
+  if (scanned.has(file) || !/\.m?js$/.test(file)) return
+  scanned.add(file)
+  for (const specifier of listStaticImports(file, parse)) {
+    try {
+      // The hook records the import as it resolves it.
+      const url = import.meta.resolve(resolveRequest(specifier, pathToFileURL(file).href))
+      if (url.startsWith('file:')) recordStaticImports(fileURLToPath(url), parse)
+    } catch {
+      // Node reports an import that cannot be resolved when it loads the file.
+    }
+  }
+}
+
+function listStaticImports(file: string, parse: Lexer): string[] {
+  const source = readFileSync(file, 'utf8')
+  if (!/\b(import|export)\b/.test(source)) return []
+  try {
+    // `d` is -1 for a static import. Dynamic imports do pass through the hooks.
+    return parse(source)[0].flatMap(({ n, d }) => (d === -1 && n !== undefined ? [n] : []))
+  } catch {
+    // Node reports the syntax error.
+    return []
   }
 }

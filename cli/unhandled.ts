@@ -2,8 +2,10 @@
  * Ends the process where no command does: after an error that nothing caught, or when a user's file exits or never finishes loading.
  * The exit statuses that Node has for these would read as verdicts.
  */
+import { relative, sep } from 'node:path'
 import { framesOf } from '../checker/place.ts'
 import { isUserError, UserError } from '../core/errors.ts'
+import { blameAddressSpace } from './address-space.ts'
 import { exitStatus, type Io } from './io.ts'
 import { uncaught } from './load-failure.ts'
 import { packageFolder } from './package.ts'
@@ -27,7 +29,9 @@ export function guardExit(io: Io): (status: number) => void {
     if (status === exitStatus.interrupted) return
     if (decided !== null) return decide(decided)
     const file = userFiles.at(-1)
-    const message = `${file?.shown}: ended the process, or awaits a promise that never settles; correct the file`
+    const message =
+      (file && blameAddressSpace(file.shown)) ??
+      `${file?.shown}: ended the process, or awaits a promise that never settles; correct the file`
     decide(
       failed(file === undefined ? new Error(`the process ended early, with status ${status}`) : new UserError('bad-file', message), io),
     )
@@ -44,6 +48,7 @@ function attributed(error: unknown): unknown {
 }
 
 function isOwn(path: string | undefined): boolean {
-  const folder = packageFolder()
-  return path?.startsWith(folder) === true && /^\/(dist\/)?(core|checker|properties|models|traces|cli)\//.test(path.slice(folder.length))
+  if (path === undefined) return false
+  const [first, second] = relative(packageFolder(), path).split(sep)
+  return ['core', 'checker', 'properties', 'models', 'traces', 'tla', 'cli'].includes((first === 'dist' ? second : first) ?? '')
 }

@@ -1,32 +1,42 @@
-/** Tells versions of a model's files from each other: a verdict of a machine that has other ones would be about something else. */
+/** Digests of a model's files. A checkpoint or a queue worker with other files would answer for another model. */
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { dirname, relative, sep } from 'node:path'
 import { groupBy } from '../../core/collections.ts'
 
-/** What stands for the content of each file, by its name as seen from the first; packages count as one. */
+/** The digest of each file, by its path relative to the model's own file. All installed packages share one entry. */
 export type Edition = Readonly<Record<string, string>>
 
-const packages = 'an imported package'
+/** These keys are stored in checkpoints. */
+const mainKey = 'its file'
+export const packagesKey = 'an imported package'
 
-/** @param parts the model's own file first; in other folders, the same files come to the same */
-export function editionOf(parts: readonly string[]): Edition {
+/** In these languages, CRLF and LF mean the same. In a data file that the model parses itself, they may not. */
+const sourceFile = /\.([cm]?[jt]sx?|json|tla|cfg)$/i
+
+/**
+ * Digests a model's files. The result does not depend on the directory that contains them, or on the line endings of source files.
+ * @param parts the model's own file first
+ * @param keepLineEndings hashes the bytes as they are, as checkpoint schema 1 did
+ */
+export function editionOf(parts: readonly string[], { keepLineEndings = false }: { readonly keepLineEndings?: boolean } = {}): Edition {
   const contents = parts.map((part, i) => {
     const name = relative(dirname(parts[0] ?? ''), part)
       .split(sep)
       .join('/')
-    // These lie beside the model on one machine, and in a folder above it on another.
+    // Packages may be installed beside the model on one machine, and in a parent directory on another.
     const [, inPackages] = /(?:^|\/)node_modules\/(.+)$/s.exec(name) ?? []
-    const content = digest(readFileSync(part))
-    if (inPackages !== undefined) return { name: packages, content: `${inPackages} ${content}` }
-    return { name: i === 0 ? 'its file' : name, content }
+    const bytes = readFileSync(part)
+    const content = digest(keepLineEndings || !sourceFile.test(part) ? bytes : withUnixLineEndings(bytes))
+    if (inPackages !== undefined) return { name: packagesKey, content: `${inPackages} ${content}` }
+    return { name: i === 0 ? mainKey : name, content }
   })
-  const all = Object.entries(groupBy(contents, ({ name }) => name))
+  const groups = Object.entries(groupBy(contents, ({ name }) => name))
   return Object.fromEntries(
-    all.map(([name, of]) => [
+    groups.map(([name, files]) => [
       name,
       digest(
-        of
+        files
           .map(({ content }) => content)
           .sort()
           .join(),
@@ -35,9 +45,14 @@ export function editionOf(parts: readonly string[]): Edition {
   )
 }
 
-/** The names of those that differ, or that only one of them has. */
+/** Returns the keys whose digests differ, or that only one side has. */
 export function differences(one: Edition, other: Edition): readonly string[] {
   return Object.keys({ ...one, ...other }).filter((name) => one[name] !== other[name])
+}
+
+/** Latin-1 maps bytes to characters one to one, so all other bytes are preserved. */
+function withUnixLineEndings(bytes: Buffer): Buffer {
+  return Buffer.from(bytes.toString('latin1').replaceAll('\r\n', '\n'), 'latin1')
 }
 
 function digest(content: string | Uint8Array): string {
