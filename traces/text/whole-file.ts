@@ -1,11 +1,11 @@
 /** Writes files that are there whole or not at all. */
 import { randomUUID } from 'node:crypto'
-import { renameSync, rmSync, writeFileSync } from 'node:fs'
+import { closeSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 
 /**
  * A reader never sees half of the file, and after a failure, or a signal that ends the process, nothing is left.
- * @param flush whether the file must be on the disk before it takes its name, so that a power failure leaves the old one or the new one
+ * @param flush makes the write durable: a power failure leaves the old file or the new one, and the new one once this function has returned
  */
 export function writeFileAtomically(path: string, text: string, { flush = false }: { readonly flush?: boolean } = {}): void {
   const unfinished = join(dirname(path), `.${basename(path)}.${randomUUID()}.tmp`)
@@ -16,6 +16,22 @@ export function writeFileAtomically(path: string, text: string, { flush = false 
   } catch (error) {
     rmSync(unfinished, { force: true })
     throw error
+  }
+  if (flush) syncDirectory(dirname(path))
+}
+
+/** A rename is durable only once its directory has been synced. */
+function syncDirectory(path: string): void {
+  // Windows cannot open a directory.
+  if (process.platform === 'win32') return
+  const fd = openSync(path, 'r')
+  try {
+    fsyncSync(fd)
+  } catch (error) {
+    // Some network and FUSE file systems cannot sync a directory.
+    if (!['EINVAL', 'ENOTSUP'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error
+  } finally {
+    closeSync(fd)
   }
 }
 

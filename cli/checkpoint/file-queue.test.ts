@@ -3,14 +3,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import { afterAll, expect, it } from 'vitest'
-import { seeded } from '../core/random.ts'
+import { seeded } from '../../core/random.ts'
 import { FileQueue } from './file-queue.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'counterpoint-queue-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-it('a queue in a file gives back what an array would, and leaves nothing in the folder', () => {
-  const queue = new FileQueue(folder, (write) => write())
+it('behaves like an array, and leaves no file behind', () => {
+  const queue = new FileQueue(folder, { write: (action) => action(), damaged: () => new Error('damaged') })
   const random = seeded(1)
   const lengths = fc.oneof(fc.nat(100_000), fc.constantFrom(2 ** 15, 2 ** 16))
   fc.assert(

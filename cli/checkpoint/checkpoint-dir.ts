@@ -1,0 +1,263 @@
+/**
+ * The directory of `--disk` and `--resume`. A checkpoint is a manifest (`search.json`) and a log of states (`states`).
+ *
+ * A checkpoint that this version cannot trust is never modified: the search restarts in a subdirectory `restart-N`, which later runs resume.
+ * Revalidating the old states instead would mean expanding each of them again, which is the same work.
+ */
+import { existsSync, mkdirSync, readdirSync, statfsSync, statSync } from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
+import { memoryUsage } from 'node:process'
+import { requireKeepable } from '../../checker/check.ts'
+import { statesMax } from '../../checker/engine/kept-index.ts'
+import type { Program } from '../../checker/index.ts'
+import { type Checkpoint, type Journal, semanticsVersion } from '../../checker/search/checkpoint.ts'
+import { canLeaveStates } from '../../checker/search/journal.ts'
+import { memoryLimit } from '../../checker/search/limits.ts'
+import { pick } from '../../core/collections.ts'
+import { thrownText, UserError } from '../../core/errors.ts'
+import { counted, plural } from '../../core/text/quantities.ts'
+import { visible } from '../../core/text/text.ts'
+import { requireNewFolder } from '../files.ts'
+import { partsOf } from '../import-graph.ts'
+import type { LoadedModel } from '../load-model.ts'
+import { packageVersion } from '../package.ts'
+import type { CheckRequest } from '../reproduce.ts'
+import { type Edition, editionOf, packagesKey } from '../sweep/edition.ts'
+import { DirectoryLock, hasLockFile, type LockHolder, silenceMs } from './directory-lock.ts'
+import type { StorageGuard } from './file-bytes.ts'
+import { describeDifferences, identifySearch, type SearchIdentity } from './identity.ts'
+import { type Manifest, readManifest, writeManifest } from './manifest.ts'
+import { findDisagreement } from './recheck.ts'
+import { StateLog } from './state-log.ts'
+
+export interface SearchToSave {
+  readonly instance: Program
+  readonly loaded: LoadedModel
+  readonly request: CheckRequest
+}
+
+export interface OpenedCheckpoint {
+  readonly journal: Journal
+  /** Lines to print before the search: where it resumes, and how many states will fit. */
+  readonly about: string
+  readonly warnings: readonly string[]
+}
+
+/** The directory of a checkpoint. */
+interface Location {
+  readonly path: string
+  /** The path as the user would write it. */
+  readonly shown: string
+  readonly reject: (problem: string) => UserError
+}
+
+/** Where a search writes, and what it starts from. */
+interface Start {
+  readonly location: Location
+  readonly manifest: Manifest | null
+  readonly identity: SearchIdentity
+  readonly restartNotice: string | null
+}
+
+const startOver = 'start a new search with --disk in another directory'
+
+/** @throws UserError if the directory is in use, or does not hold what the flag requires */
+export function openCheckpoint(flag: '--disk' | '--resume', directory: string, cwd: string, search: SearchToSave): OpenedCheckpoint {
+  requireKeepable(search.instance, search.request)
+  const root: Location = {
+    path: resolve(cwd, directory),
+    shown: directory,
+    reject: (problem) => new UserError('bad-file', `${flag} ${directory}: ${problem}`),
+  }
+  const requireExpectedContent = (): void => {
+    const isSaved = listCheckpoints(root).length > 0
+    if (flag === '--disk' && isSaved) throw root.reject('a checkpoint already exists; continue it with --resume, or name another directory')
+    if (flag === '--resume' && !isSaved) throw root.reject('no checkpoint found; start a search with --disk')
+  }
+  requireExpectedContent()
+  requireNewFolder(directory, cwd, flag)
+  if (flag === '--disk') requireNoUserFiles(root)
+  const lock = lockDirectory(root)
+  // Another process may have saved a checkpoint and exited since the first look.
+  requireExpectedContent()
+  const identity = identifySearch(search.instance, search.request, editionOf(search.loaded.parts))
+  const start = flag === '--disk' ? { location: root, manifest: null, identity, restartNotice: null } : planResume(root, identity, search)
+  const { location, manifest, restartNotice } = start
+  const lines = [restartNotice, manifest && describeProgress(manifest.checkpoint), describeCapacity(location.path, search)]
+  return {
+    journal: openJournal(start, lock, search.loaded),
+    about: lines.filter((line) => line !== null).join('\n'),
+    warnings: restartNotice === null ? [] : [restartNotice],
+  }
+}
+
+/** Returns the directory itself and its restarts, as far as they hold a manifest, oldest first. */
+function listCheckpoints(root: Location): Location[] {
+  const names = statSync(root.path, { throwIfNoEntry: false })?.isDirectory() ? readdirSync(root.path) : []
+  const restarts = names.filter((name) => /^restart-\d+$/.test(name)).sort(new Intl.Collator('en', { numeric: true }).compare)
+  return [root, ...restarts.map((name) => subdirectory(root, name))].filter(({ path }) => existsSync(join(path, 'search.json')))
+}
+
+function subdirectory({ path, shown, reject }: Location, name: string): Location {
+  return { path: join(path, name), shown: join(shown, name), reject }
+}
+
+function requireNoUserFiles({ path, shown, reject }: Location): void {
+  // A lock file shows that the files are those of a search that was killed before its first save.
+  if (hasLockFile(path)) return
+  const name = ['process', 'states'].find((file) => (statSync(join(path, file), { throwIfNoEntry: false })?.size ?? 0) > 0)
+  if (name !== undefined) throw reject(`the search would overwrite ${join(shown, name)}; move that file, or name another directory`)
+}
+
+function lockDirectory(root: Location): DirectoryLock {
+  const lock = tryWrite(root, () => {
+    mkdirSync(root.path, { recursive: true })
+    return DirectoryLock.acquire(root.path)
+  })
+  if (!(lock instanceof DirectoryLock)) throw root.reject(describeHolder(lock, root))
+  lock.startHeartbeat()
+  return lock
+}
+
+function describeHolder({ pid, remoteHost }: LockHolder, { shown }: Location): string {
+  if (remoteHost === null)
+    return `in use by process ${pid}; wait until it ends, or delete ${join(shown, 'process')} if that process is another program`
+  const holder = `process ${pid} in another container or on another machine (${visible(remoteHost)})`
+  return `in use by ${holder}; wait until it ends, or try again in ${silenceMs / 1000} seconds if it was killed`
+}
+
+/** Chooses the newest checkpoint that this version can trust, or restarts the search if there is none. */
+function planResume(root: Location, identity: SearchIdentity, search: SearchToSave): Start {
+  let outdated: Manifest | undefined
+  for (const location of listCheckpoints(root).reverse()) {
+    const manifest = readManifest(join(location.path, 'search.json'))
+    if ('problem' in manifest)
+      throw root.reject(`${join(location.shown, 'search.json')} ${manifest.problem}; ${remedyFor(manifest.problem)}`)
+    if (manifest.semantics !== semanticsVersion || manifest.search.modelDigest !== identity.modelDigest) {
+      outdated ??= manifest
+      continue
+    }
+    const withLateFiles = { ...identity, files: digestWithSavedFiles(search.loaded, manifest.search.files) }
+    requireSameSearch(root, manifest.search, withLateFiles)
+    const disagreement = findDisagreement(search.loaded.model, search.request, manifest.checkpoint)
+    if (disagreement !== null)
+      throw root.reject(
+        `the model behaves differently than when the checkpoint was saved (${visible(disagreement)}); restore the environment variables and files that it reads, or ${startOver}`,
+      )
+    return { location, manifest, identity: withLateFiles, restartNotice: null }
+  }
+  return planRestart(root, outdated as Manifest, identity, search.loaded)
+}
+
+function remedyFor(problem: string): string {
+  return problem.startsWith('has schema') ? `upgrade, or ${startOver}` : startOver
+}
+
+function planRestart(root: Location, outdated: Manifest, identity: SearchIdentity, loaded: LoadedModel): Start {
+  const { search: saved, semantics, writtenBy } = outdated
+  // Another version may declare other constants and properties, and may have tracked other files or hashed their line endings.
+  const sharedKeys = (a: object, b: object): string[] => Object.keys(a).filter((key) => Object.hasOwn(b, key))
+  const verbatim = editionOf(loaded.parts, { keepLineEndings: true })
+  const files = sharedKeys(saved.files, identity.files).filter((name) => name !== packagesKey && saved.files[name] !== verbatim[name])
+  const constants = sharedKeys(saved.constants, identity.constants)
+  const comparable = (one: SearchIdentity): SearchIdentity => ({
+    ...one,
+    files: pick(one.files, files),
+    constants: pick(one.constants, constants),
+    properties: [],
+  })
+  requireSameSearch(root, comparable(saved), comparable(identity))
+
+  let number = 1
+  while (existsSync(join(root.path, `restart-${number}`))) number++
+  const location = subdirectory(root, `restart-${number}`)
+  tryWrite(root, () => mkdirSync(location.path))
+  const reason =
+    semantics === semanticsVersion
+      ? `was saved for another definition of model ${identity.model}`
+      : `was saved by counterpoint ${visible(writtenBy)} under semantics version ${semantics}, and this build (${packageVersion()}) has version ${semanticsVersion}`
+  const restartNotice = `The checkpoint in ${root.shown} ${reason}. Its results may be wrong, so the search restarts in ${location.shown}. The old files are unchanged.`
+  return { location, manifest: null, identity, restartNotice }
+}
+
+function requireSameSearch({ reject }: Location, saved: SearchIdentity, requested: SearchIdentity): void {
+  const differences = describeDifferences(saved, requested)
+  if (differences.length > 0)
+    throw reject(`the checkpoint belongs to another search: ${differences.join('; ')}. Use the original model and options, or ${startOver}`)
+}
+
+/** Includes the files that the saved search loaded only while it ran, which this process has not loaded yet. */
+function digestWithSavedFiles({ parts }: LoadedModel, saved: Edition): Edition {
+  const [main] = parts
+  if (main === undefined) return {}
+  const savedPaths = Object.keys(saved).map((name) => resolve(dirname(main), name))
+  return editionOf([...new Set([...parts, ...savedPaths.filter((path) => statSync(path, { throwIfNoEntry: false })?.isFile())])])
+}
+
+function openJournal({ location, manifest, identity }: Start, lock: DirectoryLock, loaded: LoadedModel): Journal {
+  const guard: StorageGuard = {
+    write: (action) => {
+      if (!lock.isHeld) throw takenOver()
+      return tryWrite(location, action)
+    },
+    damaged: () => (lock.isHeld ? location.reject(`the states in ${location.shown} are damaged; ${startOver}`) : takenOver()),
+  }
+  const takenOver = (): UserError =>
+    location.reject('another process has taken over the directory, or its files were deleted; this search stops')
+  const statesFile = join(location.path, 'states')
+  if (manifest !== null && !existsSync(statesFile)) throw guard.damaged()
+  const log = new StateLog(statesFile, guard)
+  log.truncate(manifest?.bytes ?? 0)
+
+  let { files } = identity
+  const [main] = loaded.parts
+  const digested = new Set(loaded.parts)
+  /** An action or property can load a file long after the model was loaded. */
+  const addLateFiles = (): void => {
+    const late = main === undefined ? [] : partsOf(main).filter((part) => !digested.has(part) && !/[\\/]node_modules[\\/]/.test(part))
+    for (const part of late) digested.add(part)
+    if (late.length > 0) files = { ...editionOf([main as string, ...late]), ...files }
+  }
+  return {
+    saved: manifest && { checkpoint: manifest.checkpoint, states: log.restore(manifest.bytes) },
+    save: (blocks, checkpoint) => {
+      for (const block of blocks) log.add(block)
+      log.sync()
+      guard.write(() => {
+        addLateFiles()
+        writeManifest(join(location.path, 'search.json'), { search: { ...identity, files }, bytes: log.bytes, checkpoint })
+      })
+    },
+    store: log,
+  }
+}
+
+/** After a failed write, such as on a full disk, the last complete checkpoint is still valid. */
+function tryWrite<T>({ path, reject }: Location, action: () => T): T {
+  try {
+    return action()
+  } catch (error) {
+    const remedy = existsSync(join(path, 'search.json')) ? 'free some space, and continue with --resume' : 'choose another directory'
+    throw reject(`cannot write (${thrownText(error)}); ${remedy}`)
+  }
+}
+
+function describeProgress({ levels }: Checkpoint): string {
+  const states = levels.reduce((sum, count) => sum + count, 0)
+  return `resuming after ${plural(levels.length, 'level')} and ${plural(states, 'state')}`
+}
+
+/**
+ * Bytes for a state of three words. `spilled` is its index entry plus half as much for the transition cache; `withGraph` is a state of
+ * `raft` with its share of the liveness graph.
+ */
+const bytesPerState = { spilled: 12, withGraph: 80, onDisk: 20 }
+
+function describeCapacity(path: string, { instance, request }: SearchToSave): string {
+  const free = Math.max(0, memoryLimit(request) - memoryUsage.rss())
+  const inMemory = Math.min(free / (canLeaveStates(instance) ? bytesPerState.spilled : bytesPerState.withGraph), statesMax)
+  const { bavail, bsize } = statfsSync(path)
+  const round = (states: number): string => counted(Number(Math.floor(states).toPrecision(2)))
+  const room = `${round(inMemory)} states in memory and ${round((bavail * bsize) / bytesPerState.onDisk)} on disk`
+  return `room for about ${room}\n(fewer if a state has more than 96 bits, far fewer if an action or property reads most of it)`
+}

@@ -1,0 +1,72 @@
+/** Identifies the search that a checkpoint belongs to. Nothing here depends on the text of counterpoint's own source. */
+import { createHash } from 'node:crypto'
+import type { Program } from '../../checker/index.ts'
+import { deadlockProperty, initialValues } from '../../checker/language/program.ts'
+import { pick } from '../../core/collections.ts'
+import { canonicalKey, sameJson } from '../../core/json.ts'
+import { visible } from '../../core/text/text.ts'
+import type { CheckRequest } from '../reproduce.ts'
+import { differences, type Edition } from '../sweep/edition.ts'
+
+export interface SearchIdentity {
+  readonly model: string
+  /** See `digestModel`. Null in schema 1. */
+  readonly modelDigest: string | null
+  /** Digests of the user's files. Empty for a bundled model. */
+  readonly files: Edition
+  readonly constants: Program['constants']
+  /** Sorted, as are `properties`: the order of the flags does not affect the search. */
+  readonly bugs: readonly string[]
+  readonly properties: readonly string[]
+  readonly fairness: boolean
+  readonly symmetry: boolean
+  readonly maxViolations: number
+}
+
+export function identifySearch(program: Program, request: CheckRequest, files: Edition): SearchIdentity {
+  return {
+    model: program.model.name,
+    modelDigest: digestModel(program),
+    files,
+    constants: program.constants,
+    bugs: program.bugs.toSorted(),
+    properties: [...program.properties.keys()].sort(),
+    fairness: program.fairness,
+    symmetry: request.symmetry === true,
+    maxViolations: request.maxViolations ?? 1,
+  }
+}
+
+/**
+ * Hashes what a checkpoint refers to by position (slots, initial values, actions) and the state counts that the model's `instances` declare.
+ * Tests verify those counts for bundled models, so the digest changes with their behaviour but not with a rename in their source.
+ */
+export function digestModel(program: Program): string {
+  const { shape, actions, properties, unchecked, model } = program
+  const description = {
+    slots: shape.slots.map((slot) => [slot.name, initialValues(program, slot)]),
+    actions: actions.map(({ name, each }) => [name, each.map((argument) => argument ?? null)]),
+    properties: [...properties.keys(), ...unchecked].filter((name) => name !== deadlockProperty).sort(),
+    instances: model.instances.map((instance) => pick(instance, ['constants', 'bugs', 'expect', 'distinct', 'generated', 'depth'])),
+  }
+  return createHash('sha256').update(canonicalKey(description)).digest('hex').slice(0, 16)
+}
+
+/** Describes each way in which the requested search differs from the saved one. */
+export function describeDifferences(saved: SearchIdentity, requested: SearchIdentity): string[] {
+  if (saved.model !== requested.model) return [`the model was ${visible(saved.model)}`]
+  const changedFiles = differences(saved.files, requested.files)
+  const changedConstants = Object.keys({ ...saved.constants, ...requested.constants }).filter(
+    (name) => saved.constants[name] !== requested.constants[name],
+  )
+  const list = (names: readonly string[]): string => names.join(', ') || 'none'
+  return [
+    changedFiles.length > 0 && `the model has changed (${list(changedFiles)})`,
+    ...changedConstants.map((name) => `${name} was ${saved.constants[name] ?? 'not defined'}`),
+    !sameJson(saved.bugs, requested.bugs) && `the bugs were ${list(saved.bugs)}`,
+    !sameJson(saved.properties, requested.properties) && `the properties were ${list(saved.properties)}`,
+    saved.fairness !== requested.fairness && `fairness was ${saved.fairness ? 'on' : 'off'}`,
+    saved.symmetry !== requested.symmetry && `--symmetry was ${saved.symmetry ? 'on' : 'off'}`,
+    saved.maxViolations !== requested.maxViolations && `--max-violations was ${saved.maxViolations}`,
+  ].flatMap((difference) => (difference === false ? [] : [visible(difference)]))
+}
