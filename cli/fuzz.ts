@@ -5,13 +5,14 @@ import { type FuzzProgress, type FuzzResult, fuzz, showFuzz, targets } from '../
 import { assigned, type Command, collect } from './command.ts'
 import { withConfiguration } from './configuration.ts'
 import { besideFiles, type OutputFile, requireOutputs } from './files.ts'
-import { exitStatus, hasColours, type Io, printWidth } from './io.ts'
+import { exitStatus, type Io, printingTo } from './io.ts'
 import { loadModel, looksLikeFile } from './load-model.ts'
 import { whole } from './quantities.ts'
 import { targetOptions } from './replay-on.ts'
 import { type CommandOption, commandText } from './reproduce.ts'
 import { targetOf } from './target-of.ts'
 import { saveTrace } from './trace-file.ts'
+import { warningsText } from './warnings.ts'
 import { watched } from './watched.ts'
 
 interface Flags {
@@ -78,8 +79,9 @@ async function runFuzz(name: string, flags: Flags, given: Io): Promise<number> {
   if (out !== undefined && divergence !== null) saveTrace(divergence.trace, out, io, loaded)
   if (json) io.stdout.write(`${JSON.stringify(result, null, 2)}\n`)
   else {
-    const shown = showFuzz(result, { width: printWidth(io.stdout), colours: hasColours(io.stdout, io.env) })
-    io.stdout.write(`${shown}\n${hints(name, flags, result)}`)
+    const printing = printingTo(io)
+    const shown = showFuzz(result, { width: printing.width, colours: printing.colour })
+    io.stdout.write(`${shown}${warningsText(result.warnings, printing)}\n${hints(name, flags, result)}`)
   }
   return result.interrupted ? exitStatus.interrupted : statuses[result.verdict]
 }

@@ -49,8 +49,18 @@ describe('counterpoint maelstrom', () => {
     expect([verdict, wrong]).toEqual(['violated', 'consistency'])
     expect(schedule.steps).toEqual(JSON.parse(readFileSync(join(folder, 'stale.json'), 'utf8')).steps)
 
-    const right = await maelstrom('--replay', 'stale.json', '--bin', example('lin-kv-proxy.mjs'))
+    const right = await maelstrom('--replay', 'stale.json', '--bin', example('lin-kv-proxy.mjs'), 'extra')
+    expect(right.stdout).toContain('warning: The arguments for the program have no effect with --replay')
     expect([right.status, right.stdout.includes('no violation')]).toEqual([0, true])
+  })
+
+  it('warns of fault budgets that no schedule used', async () => {
+    const args = ['--bin', example('lin-kv-proxy.mjs'), '--workload', 'lin-kv', '--nodes', '1', '--schedules', '2', '--json']
+    const { stdout } = await maelstrom(...args, '--drops', '2', '--duplicates', '1', '--partitions', '1')
+    expect(JSON.parse(stdout).warnings).toEqual([
+      expect.stringMatching(/^--duplicates had no effect/),
+      '--partitions had no effect: a partition requires at least 2 nodes.',
+    ])
   })
 
   it('exits with 3 where the time is up', async () => {

@@ -16,9 +16,10 @@ import {
 } from '../traces/index.ts'
 import type { Command } from './command.ts'
 import { besideFiles, type InputFile, type OutputFile, readText, requireOutputs, saveText } from './files.ts'
-import { exitStatus, hasColours, type Io, printWidth } from './io.ts'
+import { exitStatus, type Io, printingTo } from './io.ts'
 import { duration, whole } from './quantities.ts'
 import { quoted } from './reproduce.ts'
+import { warningsText } from './warnings.ts'
 import { watched } from './watched.ts'
 
 interface Flags {
@@ -86,9 +87,12 @@ async function maelstrom(args: readonly string[], flags: Flags, given: Io): Prom
   const writes: readonly OutputFile[] = [['--out', out]]
   const io = besideFiles(given, writes, json)
   requireOutputs(writes, [['schedule', flags.replay], ...programFiles(flags.bin, args)], io.cwd)
-  const result = await watched(io, json, ({ signal, say }) =>
+  const found = await watched(io, json, ({ signal, say }) =>
     ran(args, flags, io, { signal, onRun: ({ kind, count }) => say(progressText(kind, count)) }),
   )
+  const hasUnusedArguments = flags.replay !== undefined && args.length > 0
+  const unused = hasUnusedArguments ? ['The arguments for the program have no effect with --replay: the schedule file sets them.'] : []
+  const result: MaelstromResult = { ...found, warnings: [...found.warnings, ...unused] }
   const { document } = result
   const isSaved = out !== undefined && document !== null && saved(writeSchedule(document), out, io)
   io.stdout.write(json ? jsonText(documentOf(result)) : text(result, flags, isSaved, io))
@@ -131,7 +135,8 @@ function saved(document: string, out: string, io: Io): true {
 }
 
 function text(result: MaelstromResult, { out, replay }: Flags, isSaved: boolean, io: Io): string {
-  const lines = [showMaelstrom(result, { width: printWidth(io.stdout), colours: hasColours(io.stdout, io.env) })]
+  const printing = printingTo(io)
+  const lines = [showMaelstrom(result, { width: printing.width, colours: printing.colour }), warningsText(result.warnings, printing)]
   if (isSaved && out !== undefined) lines.push(`replay: counterpoint maelstrom --replay ${quoted(out)}\n`)
   else if (result.document !== null && replay === undefined) lines.push('to save this schedule and replay it, add --out FILE\n')
   return lines.join('')

@@ -31,6 +31,7 @@ import { silentProgress } from './progress.ts'
 import { type CommandOption, commandText, quoted } from './reproduce.ts'
 import { targetOf } from './target-of.ts'
 import { type OpenedTrace, saveTrace } from './trace-file.ts'
+import { warningsText } from './warnings.ts'
 
 export interface RealFlags {
   readonly model?: string
@@ -84,15 +85,16 @@ export async function replayOnTarget({ file, replayed, flags, json }: RealReques
     // A walk may have ended on another branch.
     const recorded = recordedRun(run, replayed.trace.kind === 'path' ? { steps: [] } : scenario)
     const kept = keep ? ready.where : null
+    const { warnings } = ready
     const notes = [
       ...(runs.length > 1 ? [`${plural(runs.length, 'run')}: ${tallyText(runs)}`] : []),
-      ...saved({ file, replayed, flags, json }, run, recorded, io),
+      ...saved({ file, replayed, flags, json }, run, recorded, warnings, io),
       ...(kept === null ? [] : [`kept: ${kept}`]),
     ]
     io.stdout.write(
       json
-        ? `${JSON.stringify({ ...documentOf(run), ...(runs.length > 1 && { runs: tally(runs) }), kept }, null, 2)}\n`
-        : `${showRun(recorded, { width: printing.width, colours: printing.colour })}${notes.map((line) => `${line}\n`).join('')}`,
+        ? `${JSON.stringify({ ...documentOf(run), ...(runs.length > 1 && { runs: tally(runs) }), kept, warnings }, null, 2)}\n`
+        : `${showRun(recorded, { width: printing.width, colours: printing.colour })}${warningsText(warnings, printing)}${notes.map((line) => `${line}\n`).join('')}`,
     )
     if (interrupted.signal.aborted) return exitStatus.interrupted
     return run === first ? statuses[run.verdict] : exitStatus.inconclusive
@@ -165,7 +167,7 @@ function documentOf({ target, scenario, verdict, reason, at, steps, history, jud
 }
 
 /** Writes what the flags ask for, and says what that is. */
-function saved({ file, replayed, flags }: RealRequest, run: RealRun, recorded: RecordedRun, io: Io): string[] {
+function saved({ file, replayed, flags }: RealRequest, run: RealRun, recorded: RecordedRun, warnings: readonly string[], io: Io): string[] {
   const { out, record, html } = flags
   const said: string[] = []
   const trace = { ...replayed.trace, real: recorded }
@@ -184,7 +186,8 @@ function saved({ file, replayed, flags }: RealRequest, run: RealRun, recorded: R
   if (html !== undefined) {
     const command = commandText('replay', [file], targetOptions(flags))
     const next = afterReplay({ file, model: flags.model, target: targetOptions(flags), html })
-    saveText(reportHtml(traceReport({ ...replayed, trace }, { command, next })), html, io, '--html')
+    const report = traceReport({ ...replayed, trace }, { command, next })
+    saveText(reportHtml({ ...report, header: { ...report.header, warnings } }), html, io, '--html')
     said.push(`open ${quoted(html)} in a browser`)
   }
   return said

@@ -73,6 +73,7 @@ function document(replayed: Replay): Readonly<Record<string, unknown>> {
     ...(loop !== undefined && { loop, refused: refused ?? null }),
     part: finding?.part ?? null,
     message: finding?.message ?? null,
+    warnings: [],
   }
 }
 

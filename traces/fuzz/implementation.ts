@@ -88,11 +88,13 @@ export function implementation<System, State>(spec: ImplementationSpec<System, S
     isSilent: spec.see === undefined && [...actions.values()].every(({ returns }) => returns === null),
     missing: () => null,
     plan: (replay) => planOf(spec as Erased, actions, replay),
-    open: async (options, _, { trace }) =>
-      openInProcess(name, options, () => {
+    open: async (options, _, { trace }) => ({
+      ...openInProcess(name, options, () => {
         const { see, isRefusal, stop } = spec as Erased
         return new CallAdapter(name, { start: () => spec.start(trace.constants), calls: callsOf(actions), see: see?.real, isRefusal, stop })
       }),
+      warnings: options.level === undefined ? [] : [`--level has no effect: ${name} has no levels.`],
+    }),
   }
 }
 

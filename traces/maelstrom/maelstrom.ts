@@ -3,14 +3,16 @@
  * which something goes wrong small. One file says how it went, and takes it again.
  */
 import { UserError } from '../../checker/index.ts'
+import { clock as hostClock } from '../../core/clock.ts'
 import { type OptionNames, requireOptions } from '../../core/history-options.ts'
 import { suggest } from '../../core/names.ts'
 import { seeded } from '../../core/random.ts'
 import { isolationLevelOf, isolationLevels } from '../../properties/index.ts'
 import { Guard } from '../replay/servers/guard.ts'
+import { requirePosix } from '../replay/servers/posix.ts'
 import { nodeNames, type ScheduleDocument, type ScheduleVersion, scheduleVersion } from './document.ts'
 import { explorer, type ScheduleStrategy } from './explorer.ts'
-import type { Faults } from './faults.ts'
+import { type Faults, warnOfUnusedFaults } from './faults.ts'
 import { FreshFolders } from './fresh-folders.ts'
 import { NodeProcess, type NodeProgram } from './node-process.ts'
 import { type Clock, programOf } from './program.ts'
@@ -70,6 +72,8 @@ export interface MaelstromResult {
   readonly shrunk: { readonly from: number; readonly to: number; readonly runs: number; readonly isMinimal: boolean } | null
   readonly interrupted: boolean
   readonly seconds: number
+  /** Options that had no effect. */
+  readonly warnings: readonly string[]
 }
 
 export interface JudgedRun extends Simulated {
@@ -183,10 +187,10 @@ export async function runMaelstrom(options: MaelstromOptions): Promise<Maelstrom
       return run.wrong === found.wrong ? run : null
     }
     let runs = 0
-    const until = performance.now() + shrinkMax[lab.clock]
+    const until = hostClock.wall() + shrinkMax[lab.clock]
     const shrunk = await shrink(found, attempt, {
       runsMax: options.shrinkRuns ?? defaults.shrinkRuns[lab.clock],
-      mayGoOn: () => lab.mayGoOn() && performance.now() < until,
+      mayGoOn: () => lab.mayGoOn() && hostClock.wall() < until,
     })
     const { found: smallest } = shrunk
     return {
@@ -250,11 +254,14 @@ class Lab {
   readonly #guard: Guard
   readonly #started = performance.now()
   readonly #folders: FreshFolders
+  /** The kinds of steps that any run has taken. */
+  readonly #stepKinds = new Set<string>()
   #spare: StartedNodes | null = null
 
   /** @param version of the schedule that is taken again */
   constructor(options: MaelstromOptions, version: ScheduleVersion = scheduleVersion) {
     requireOptions('maelstrom', options, optionNames)
+    requirePosix('running Maelstrom nodes')
     const { bin, args, clock, level, nodes = defaults.nodes, clients = nodes } = options
     const workload = workloads.get(options.workload)
     if (workload === undefined)
@@ -323,6 +330,7 @@ class Lab {
       scheduler,
     )
     this.#folders.remove(program)
+    for (const { step } of simulated.log) this.#stepKinds.add(step.do)
     const { fault, interrupted } = simulated
     if (fault !== null) return { ...simulated, seed, judged: null, wrong: fault.kind, reason: fault.message }
     if (interrupted) return { ...simulated, seed, judged: null, wrong: null, reason: 'it was interrupted' }
@@ -353,6 +361,7 @@ class Lab {
       shrunk: null,
       interrupted: this.#options.signal?.aborted === true,
       seconds: (performance.now() - this.#started) / 1000,
+      warnings: warnOfUnusedFaults(this.#options, this.nodes, verdict === 'violated' ? null : this.#stepKinds),
     }
   }
 

@@ -3,6 +3,7 @@ import { isUserError, type Json, UserError } from '../../checker/index.ts'
 import { thrownText } from '../../core/errors.ts'
 import { requireOptions } from '../../core/history-options.ts'
 import { canonicalKey } from '../../core/json.ts'
+import { redactText } from '../../core/redact.ts'
 import type { Replay } from '../document/replay.ts'
 import type { Adapter } from './adapter.ts'
 import type { Scenario } from './scenario.ts'
@@ -26,6 +27,7 @@ export class ReadyTarget {
   readonly #target: Target
   readonly #options: TargetOptions
   #open: Opened | null = null
+  readonly #warnings = new Set<string>()
   #openings = 0
 
   constructor(target: Target, options: TargetOptions, called: string = target.name) {
@@ -40,9 +42,14 @@ export class ReadyTarget {
     return this.#openings
   }
 
+  /** The warnings of every opening so far, without duplicates. */
+  get warnings(): readonly string[] {
+    return [...this.#warnings]
+  }
+
   /** Where what was made stays, if it is kept; empty while nothing is open. */
   get where(): string {
-    return this.#open?.where ?? ''
+    return this.#redact(this.#open?.where ?? '')
   }
 
   /**
@@ -58,6 +65,7 @@ export class ReadyTarget {
     const opened: Opened = { ...(await this.#opened(scenario, replayed)), opening, isSetUp: false }
     this.#open = opened
     this.#openings += 1
+    for (const warning of opened.warnings ?? []) this.#warnings.add(this.#redact(warning))
     const begin = async (): Promise<void> => {
       await opened.adapter.setup()
       opened.isSetUp = true
@@ -70,8 +78,12 @@ export class ReadyTarget {
       return await this.#target.open(this.#options, scenario, replayed)
     } catch (error) {
       if (isUserError(error)) throw error
-      throw new UserError('bad-option', `${this.called}: ${thrownText(error)}`)
+      throw new UserError('bad-option', `${this.called}: ${this.#redact(thrownText(error))}`)
     }
+  }
+
+  #redact(text: string): string {
+    return redactText(text, [this.#options.url ?? ''])
   }
 
   /** @throws UserError where what was made cannot be removed, because the system is gone */
@@ -82,8 +94,8 @@ export class ReadyTarget {
       await open?.adapter.teardown()
     } catch (error) {
       if (isUserError(error)) throw error
-      const reason = thrownText(error)
-      throw new UserError('bad-option', `${this.called}: could not remove the objects of this run: ${reason}`)
+      const problem = `could not remove the objects of this run (${open?.where}): ${thrownText(error)}`
+      throw new UserError('bad-option', `${this.called}: ${this.#redact(problem)}`)
     } finally {
       await open?.close()
     }

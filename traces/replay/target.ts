@@ -23,6 +23,8 @@ export interface OpenTarget {
   readonly adapter: Adapter
   /** Where what was made stays, if it is kept. */
   readonly where: string
+  /** Options that have no effect, and server settings that may affect the result, as complete sentences. */
+  readonly warnings?: readonly string[]
   readonly close: () => Promise<void>
 }
 
@@ -35,6 +37,8 @@ export interface Target {
   readonly levels: readonly string[]
   /** There is no server of the user's to use. */
   readonly isInProcess?: true
+  /** Whether a server of the user's can replace the private one, at least for some traces. Only used for hints in errors. */
+  readonly acceptsUrl?: true
   /** Whether it shows nothing that could differ from the model, but errors. */
   readonly isSilent?: boolean
   /** What to install where it is not there; null where it is. */
@@ -71,11 +75,7 @@ export function refuseToKeep(name: string, { url, keep }: TargetOptions): void {
     throw new UserError('bad-option', `the data of private ${name} servers is deleted when they stop; remove --keep`)
 }
 
-export interface Opened {
-  readonly adapter: Adapter
-  /** Where it is: `schema counterpoint_1`. */
-  readonly where: string
-}
+export type Opened = Omit<OpenTarget, 'close'>
 
 /** What a target that starts servers makes its adapter of. */
 export interface TargetResources {
@@ -113,8 +113,8 @@ export async function openInWorkplace(
     for (const one of others) await one.close()
   }
   try {
-    const { adapter, where } = await make({ workplace, name: `counterpoint_${randomBytes(6).toString('hex')}`, closingToo })
-    return { adapter, where: [where, ...workplaces.map(({ folder }) => folder)].join(' in '), close }
+    const { adapter, where, warnings = [] } = await make({ workplace, name: `counterpoint_${randomBytes(6).toString('hex')}`, closingToo })
+    return { adapter, where: [where, ...workplaces.map(({ folder }) => folder)].join(' in '), warnings, close }
   } catch (error) {
     await close()
     throw error

@@ -1,4 +1,5 @@
 /** Requests to one etcd server over its JSON gateway: one request a call, and nothing is tried again. */
+import { ResponseTimeoutError, targetTimeoutMs } from '../servers/timeout.ts'
 
 /** An error that the server has returned. */
 export class EtcdError extends Error {
@@ -27,12 +28,36 @@ export interface Status {
   readonly version: string
 }
 
+export interface EtcdLogin {
+  readonly name: string
+  readonly password: string
+}
+
+/** gRPC status codes. */
+export const etcdCodes = { failedPrecondition: 9, unavailable: 14, unauthenticated: 16 } as const
+
 export class EtcdClient {
   readonly url: string
+  readonly #login: EtcdLogin | null
+  #token: string | null = null
 
-  /** @param url such as `http://127.0.0.1:2379` */
-  constructor(url: string) {
+  /** @param url without credentials, such as `http://127.0.0.1:2379` */
+  constructor(url: string, login: EtcdLogin | null = null) {
     this.url = url.replace(/\/+$/, '')
+    this.#login = login
+  }
+
+  /** Gets a token for the following requests. Returns false if the server has authentication turned off. */
+  async logIn(): Promise<boolean> {
+    if (this.#login === null) return true
+    this.#token = null
+    try {
+      this.#token = (await this.#post<{ readonly token: string }>('auth/authenticate', this.#login)).token
+      return true
+    } catch (error) {
+      if (error instanceof EtcdError && error.code === etcdCodes.failedPrecondition) return false
+      throw error
+    }
   }
 
   async status(): Promise<Status> {
@@ -103,10 +128,26 @@ export class EtcdClient {
   }
 
   async #call<T>(path: string, body: object, signal?: AbortSignal): Promise<T> {
+    try {
+      return await this.#post(path, body, signal)
+    } catch (error) {
+      if (this.#token === null || !(error instanceof EtcdError) || error.code !== etcdCodes.unauthenticated) throw error
+      // The token has expired. The server did not execute the request, so it is safe to send it again.
+      await this.logIn()
+      return this.#post(path, body, signal)
+    }
+  }
+
+  async #post<T>(path: string, body: object, signal?: AbortSignal): Promise<T> {
     const response = await fetch(`${this.url}/v3/${path}`, {
       method: 'POST',
+      headers: this.#token === null ? {} : { authorization: this.#token },
       body: JSON.stringify(body),
-      signal: signal ?? AbortSignal.timeout(answeredWithinMs),
+      // Following a redirect would send the password to another address.
+      redirect: 'error',
+      signal: signal ?? AbortSignal.timeout(targetTimeoutMs),
+    }).catch((error: Error) => {
+      throw signal === undefined && error.name === 'TimeoutError' ? new ResponseTimeoutError(targetTimeoutMs) : error
     })
     const answer = (await response.json()) as T & { readonly error?: string; readonly message?: string; readonly code?: number }
     // Only the status tells in every version: an error has a `message`, and an `error` as well before 3.5.16.
@@ -114,9 +155,6 @@ export class EtcdClient {
     return answer
   }
 }
-
-/** Of what the run asks for itself. */
-const answeredWithinMs = 10_000
 
 interface Header {
   readonly member_id: string

@@ -2,10 +2,13 @@
  * A lock in etcd as its concurrency package takes it: a key that is created if it is not there, bound to a lease. The revision at which it
  * was created is the token of its holder. The resource is another key: a fenced act is a transaction that compares that revision.
  */
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import { clock } from '../../../core/clock.ts'
 import { type LockOptions, LockPlace, type LockService, type StoredLock, turnOf } from '../locks/lock-service.ts'
-import { clusterBecomes } from '../servers/become.ts'
+import { privateTimeoutMs, ResponseTimeoutError, targetTimeoutMs } from '../servers/timeout.ts'
 import { withVersion } from '../versions.ts'
-import type { EtcdClient, EtcdEntry } from './etcd-client.ts'
+import { type EtcdClient, type EtcdEntry, EtcdError, etcdCodes } from './etcd-client.ts'
 
 /** In seconds; longer than any run: a lease ends by a step. */
 const leaseSeconds = 3600
@@ -15,6 +18,10 @@ export class EtcdLock implements LockService {
   readonly #root: string
   readonly #place: LockPlace
   readonly #leases = new Map<number, string>()
+  /** Every lease that this run was granted and has not revoked, including those whose lock request failed. */
+  readonly #granted = new Set<string>()
+  /** Whether a key may exist. If the server refused every write, it would refuse the deletion too. */
+  #mayHaveKeys = false
   #version = ''
 
   /** @param clients those of the servers that clients ask in turn */
@@ -34,11 +41,16 @@ export class EtcdLock implements LockService {
 
   async acquire(client: string): Promise<number | null> {
     const lease = await this.#at(client).grantLease(leaseSeconds)
-    const token = await this.#at(client).putIf(
-      { key: this.#place.lock, createRevision: 0 },
-      { key: this.#place.lock, value: client, lease },
-    )
-    if (token === null) await this.#at(client).revokeLease(lease)
+    this.#granted.add(lease)
+    const hadKeys = this.#mayHaveKeys
+    this.#mayHaveKeys = true
+    const token = await this.#at(client)
+      .putIf({ key: this.#place.lock, createRevision: 0 }, { key: this.#place.lock, value: client, lease })
+      .catch((error: unknown) => {
+        if (error instanceof EtcdError && !isTransient(error)) this.#mayHaveKeys = hadKeys
+        throw error
+      })
+    if (token === null) await this.#revoke(client, lease)
     else this.#leases.set(token, lease)
     return token
   }
@@ -72,34 +84,48 @@ export class EtcdLock implements LockService {
   }
 
   async clear(): Promise<void> {
-    await this.#at('').removePrefix(this.#root)
-    const leases = [...this.#leases.values()]
+    if (this.#mayHaveKeys) await this.#at('').removePrefix(this.#root)
+    this.#mayHaveKeys = false
     this.#leases.clear()
-    for (const lease of leases) await this.#at('').revokeLease(lease)
+    for (const lease of this.#granted) await this.#revoke('', lease)
   }
 
   async remove(): Promise<void> {
     if (!this.#place.isKept) await this.clear()
   }
 
-  /** A leader that is replaced refuses what it was to read, which may be asked again. */
+  /** A read fails while the leader changes, and is safe to retry. */
   async #read(client: string, key: string): Promise<EtcdEntry | null> {
-    let found: EtcdEntry | null = null
-    await clusterBecomes('a leader answers', async () => {
-      found = await this.#at(client).get(key)
-      return true
-    })
-    return found
+    // A run has several clients only in a private cluster.
+    const deadline = clock.wall() + (this.#clients.length > 1 ? privateTimeoutMs : targetTimeoutMs)
+    for (;;) {
+      try {
+        return await this.#at(client).get(key)
+      } catch (error) {
+        if (!isTransient(error) || clock.wall() > deadline) throw error
+        await sleep(10)
+      }
+    }
+  }
+
+  async #revoke(client: string, lease: string): Promise<void> {
+    this.#granted.delete(lease)
+    await this.#at(client).revokeLease(lease)
   }
 
   /** A lease takes its keys with it. */
   async #end(client: string, token: number): Promise<void> {
     const lease = this.#leases.get(token)
     this.#leases.delete(token)
-    if (lease !== undefined) await this.#at(client).revokeLease(lease)
+    if (lease !== undefined) await this.#revoke(client, lease)
   }
 
   #at(client: string): EtcdClient {
     return this.#clients[turnOf(client, this.#clients.length)] as EtcdClient
   }
+}
+
+function isTransient(error: unknown): boolean {
+  if (!(error instanceof EtcdError)) return error instanceof ResponseTimeoutError
+  return error.code === etcdCodes.unavailable || /leader|timed out|deadline/.test(error.message)
 }

@@ -4,7 +4,8 @@ import { lockPlan } from '../locks/lock-plan.ts'
 import { RegisterAdapter } from '../registers/register-adapter.ts'
 import { registerPlan } from '../registers/register-plan.ts'
 import { levelFor, type OpenTarget, openInWorkplace, required, requirePrivate, type Target, type TargetOptions } from '../target.ts'
-import { EtcdClient } from './etcd-client.ts'
+import { checkParameters, parseTargetUrl, urlError } from '../target-url.ts'
+import { EtcdClient, EtcdError } from './etcd-client.ts'
 import { EtcdCluster, etcdProgram, etcdRemedy } from './etcd-cluster.ts'
 import { EtcdLock } from './etcd-lock.ts'
 import { EtcdRegister } from './etcd-register.ts'
@@ -17,6 +18,7 @@ export const etcdTarget: Target = {
   about: 'etcd: a private cluster, or for locks your own server',
   models: ['raft-clients', 'chubby'],
   levels: [...readLevels, ...lockLevels],
+  acceptsUrl: true,
   missing: () => (etcdProgram() === null ? etcdRemedy : null),
   plan: (replayed) => (replayed.trace.model === 'chubby' ? lockPlan(replayed) : registerPlan(replayed)),
   open: (options, { nodes = 3 }, { trace }) => (trace.model === 'chubby' ? openLock(options) : openRegister(options, nodes)),
@@ -27,24 +29,31 @@ async function openLock(options: TargetOptions): Promise<OpenTarget> {
   const level = levelFor('chubby', lockLevels, options)
   return openInWorkplace('etcd', options, async ({ workplace, name, closingToo }) => {
     const start = async (): Promise<EtcdCluster> => EtcdCluster.start(workplace(), required(etcdProgram(), etcdRemedy), 3)
-    const clients = url === undefined ? closingToo(await start()).clients : [await answering(url)]
+    const { clients, warnings } = url === undefined ? { clients: closingToo(await start()).clients, warnings: [] } : await connect(url)
     const root = `/${name}/`
     const lock = new EtcdLock(clients, { level, isFenced: level === 'fenced', root, keep })
-    return { adapter: new LockAdapter(lock), where: `keys ${root}*` }
+    return { adapter: new LockAdapter(lock), where: `keys ${root}*`, warnings }
   })
 }
 
-/** @throws where no etcd is */
-async function answering(url: string): Promise<EtcdClient> {
-  const client = new EtcdClient(url)
+/** Logs in to the server given with --target, and checks that it responds. */
+async function connect(text: string): Promise<{ readonly clients: readonly EtcdClient[]; readonly warnings: readonly string[] }> {
+  const url = parseTargetUrl(text, { schemes: /^https?$/, defaultScheme: 'http', example: 'http://USER:PASSWORD@HOST:2379' })
+  const { scheme, user, password, host, port, path } = url
+  if (user === '' && password !== '') throw urlError(text, 'a password requires a user, as in http://USER:PASSWORD@HOST:2379')
+  const warnings = [...checkParameters(url, [], scheme === 'https' ? null : 'write https://')]
+  const base = `${scheme}://${host.includes(':') ? `[${host}]` : host}${port === '' ? '' : `:${port}`}${encodeURI(path)}`
+  const client = new EtcdClient(base, user === '' ? null : { name: user, password })
   try {
+    if (!(await client.logIn()))
+      warnings.push('The user and password of --target have no effect: the server has authentication turned off.')
     await client.status()
   } catch (error) {
     const { cause = error } = error as { readonly cause?: unknown }
-    const said = `no etcd answers at ${url}: ${thrownText(cause)}`
-    throw new Error(said.replaceAll(/\/\/[^/\s]*@/g, '//'))
+    const problem = error instanceof EtcdError ? `the server at ${client.url} refuses the connection` : `no etcd answers at ${client.url}`
+    throw new Error(`${problem}: ${thrownText(cause)}`)
   }
-  return client
+  return { clients: [client], warnings }
 }
 
 async function openRegister(options: TargetOptions, nodes: number): Promise<OpenTarget> {

@@ -3,6 +3,7 @@ import { existsSync, realpathSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { Connection, ConnectionOptions } from 'mysql2/promise'
 import { findProgram, unprivileged } from '../servers/programs.ts'
+import { privateTimeoutMs, ResponseTimeoutError } from '../servers/timeout.ts'
 import type { DatabaseServer, ServerSandbox } from '../servers/workplace.ts'
 
 export interface InnodbPrograms {
@@ -101,16 +102,19 @@ const settings: readonly string[] = [
   '--innodb-flush-log-at-trx-commit=2',
 ]
 
-/** @throws whatever the server says */
-export async function connectTo(options: ConnectionOptions): Promise<Connection> {
+/** Connects to a private server. @throws the error of the server */
+export function connectTo({ port }: { readonly port: number }): Promise<Connection> {
+  return connect({ host: '127.0.0.1', port, user: 'root', connectTimeout: privateTimeoutMs })
+}
+
+/** @throws the error of the server */
+export async function connect(options: ConnectionOptions): Promise<Connection> {
   const mysql = await import('mysql2/promise')
-  const connection = await mysql.createConnection({
-    host: '127.0.0.1',
-    user: 'root',
-    rowsAsArray: true,
-    multipleStatements: true,
-    ...options,
-  })
+  const connection = await mysql
+    .createConnection({ ...options, rowsAsArray: true, multipleStatements: true })
+    .catch((error: NodeJS.ErrnoException) => {
+      throw error.code === 'ETIMEDOUT' ? new ResponseTimeoutError(options.connectTimeout ?? 0) : error
+    })
   // A connection that is lost is told to whoever uses it next.
   connection.on('error', () => {})
   return connection

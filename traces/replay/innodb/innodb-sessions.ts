@@ -1,15 +1,25 @@
 /** Sessions of MariaDB or MySQL: what a statement waits for is what InnoDB says. */
+import type { Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Connection } from 'mysql2/promise'
 import type { Json } from '../../../checker/index.ts'
 import type { OperationResult } from '../adapter.ts'
-import { type SqlConnection, type SqlServer, SqlSessions } from '../sql/sql-sessions.ts'
+import { withTimeout } from '../servers/timeout.ts'
+import { type SqlConnection, type SqlRows, type SqlServer, SqlSessions } from '../sql/sql-sessions.ts'
 
-/** @param open makes a connection */
-export async function innodbSessions(open: () => Promise<Connection>): Promise<SqlSessions> {
+/** Overrides the server's `completion_type`, which can make COMMIT start a new transaction or close the connection. */
+export const plainEnd = 'and no chain no release'
+
+/**
+ * @param open makes a connection
+ * @throws if the user may not see lock waits
+ */
+export async function innodbSessions(open: () => Promise<Connection>, timeoutMs: number): Promise<SqlSessions> {
   const monitor = await open()
-  await monitor.query('set session transaction isolation level read committed')
-  const isWaiting = (await firstRow(monitor, hasLockWaits))?.[0] === 1 ? isWaitingInMysql : isWaitingInStatus
+  const isWaiting = await withTimeout(chooseWaitCheck(monitor), timeoutMs).catch(async (error: unknown) => {
+    await closeConnection(monitor)
+    throw error
+  })
   const server: SqlServer = {
     connect: async () => connectionOf(await open()),
     waitsFor: async (thread) => {
@@ -18,25 +28,46 @@ export async function innodbSessions(open: () => Promise<Connection>): Promise<S
       await sleep(2)
       return (await isWaiting(monitor, thread)) ? 'a lock' : null
     },
-    ask: async (statements) => {
-      const [result] = await monitor.query(statements)
-      return lastRows(result as unknown as Json) as readonly (readonly Json[])[]
+    ask: async (statement) => {
+      // With autocommit off, the monitor's other queries leave a transaction open, in which the level cannot be set.
+      const begin = `rollback ${plainEnd}; set transaction isolation level read committed; start transaction`
+      const [result] = await monitor.query(`${begin}; ${statement}; commit ${plainEnd}`)
+      return lastRows(result as unknown as Json) as SqlRows
     },
-    close: () => monitor.end().catch(() => {}),
+    close: () => closeConnection(monitor),
   }
-  return new SqlSessions(server)
+  return new SqlSessions(server, timeoutMs)
 }
 
 function connectionOf(connection: Connection): SqlConnection {
   return {
     id: connection.threadId,
-    run: (statement, values) =>
+    run: (statement) =>
       connection
-        .query(statement, [...values])
+        .query(statement)
         .then(([result]): OperationResult => ({ kind: 'ok', value: lastRows(result as unknown as Json) }))
         .catch(failure),
-    close: async () => connection.destroy(),
+    close: () => closeConnection(connection),
   }
+}
+
+/** Says goodbye if the connection is idle, so that the server does not log an aborted connection. `destroy` alone only half-closes the socket. */
+async function closeConnection(connection: Connection): Promise<void> {
+  await withTimeout(connection.end(), 50).catch(() => connection.destroy())
+  ;(connection as unknown as { connection: { stream: Socket } }).connection.stream.destroy()
+}
+
+const accessDenied = 1227
+
+async function chooseWaitCheck(monitor: Connection): Promise<typeof isWaitingInStatus> {
+  if ((await firstRow(monitor, hasLockWaits))?.[0] === 1) return isWaitingInMysql
+  try {
+    await isWaitingInStatus(monitor, 0)
+  } catch (error) {
+    if ((error as { errno?: number }).errno !== accessDenied) throw error
+    throw new Error('the user needs the PROCESS privilege to see which statements wait for locks; run: GRANT PROCESS ON *.* TO the user')
+  }
+  return isWaitingInStatus
 }
 
 async function firstRow(monitor: Connection, statement: string): Promise<readonly Json[] | undefined> {

@@ -1,25 +1,28 @@
 /** MariaDB and MySQL of the user, by the target of each, and by that of the other one. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { check } from '../../../checker/index.ts'
-import { transactions } from '../../../models/index.ts'
-import { replay } from '../../document/replay.ts'
 import { replayOn } from '../replayer.ts'
 import { addedRemedy } from '../servers/testing/added-servers.ts'
 import { ServerSandbox } from '../servers/workplace.ts'
 import { targetNamed } from '../targets.ts'
+import { replayOnUrl, transactionTraces } from '../testing/user-servers.ts'
 import { testedMysql } from '../transactions/testing/databases.ts'
 import { connectTo, type InnodbPrograms, mariadbPrograms, mariadbRemedy, startInnodb } from './innodb-server.ts'
 
-const constants = { control: 'mvcc-read-committed', workload: 'lost-update', judge: 'serializable' }
-const [lostUpdate] = check(transactions, { constants, properties: ['isolated'] }).violations
-const replayed = replay(transactions, { ...(lostUpdate as NonNullable<typeof lostUpdate>).trace, part: null })
+const { lostUpdate: replayed, dirtyWrite, deadlock } = transactionTraces()
+
+const unusualDefaults = ['--default-storage-engine=MyISAM', '--autocommit=0', '--completion-type=CHAIN', '--innodb-lock-wait-timeout=1']
 
 function on(product: string, programs: InnodbPrograms | null, remedy: string, tests: (run: Run) => void): void {
   describe.skipIf(programs === null)(`${product} of the user${programs === null ? ` (skipped: ${remedy})` : ''}`, () => {
     const place = new ServerSandbox('innodb-test')
     let port = 0
     beforeAll(async () => {
-      port = (await startInnodb(place, programs as InnodbPrograms)).port
+      port = (await startInnodb(place, programs as InnodbPrograms, unusualDefaults)).port
+      const admin = await connectTo({ port })
+      for (const user of ['app', 'limited'])
+        await admin.query(`create user ${user}@127.0.0.1 identified by 'p@ss'; grant all on \`counterpoint%\`.* to ${user}@127.0.0.1`)
+      await admin.query('grant process on *.* to app@127.0.0.1')
+      await admin.end()
     })
     afterAll(() => place.close())
 
@@ -31,6 +34,22 @@ function on(product: string, programs: InnodbPrograms | null, remedy: string, te
       const { verdict, reason } = await replayOn(adapter, scenario)
       await close()
       return `${adapter.name}: ${verdict}: ${reason}`
+    })
+
+    it('logs in as the user of the URL, and uses InnoDB whatever the defaults are', async () => {
+      for (const url of [`mysql://app:p%40ss@127.0.0.1:${port}`, `mysql://127.0.0.1:${port}?user=app&password=p@ss`]) {
+        expect(await replayOnUrl('mariadb', replayed, { url, level: 'read committed', runs: 2 })).toMatch(/^reproduced: [^|]*$/)
+        expect(await replayOnUrl('mariadb', dirtyWrite, { url, runs: 2 })).toBe('prevented: T2: write x := 2: waits for a lock')
+        expect(await replayOnUrl('mariadb', deadlock, { url })).toMatch(/^reproduced: deadlock: /)
+      }
+    })
+
+    it.each([
+      ['app:wrong', '', /Access denied for user 'app'/],
+      ['limited:p%40ss', '', /needs the PROCESS privilege/],
+      ['app:p%40ss', '?ssl-mode=VERIFY_IDENTITY', /secure connection|certificate/],
+    ])('refuses %s@HOST%s', async (login, query, message) => {
+      await expect(replayOnUrl('mariadb', replayed, { url: `mysql://${login}@127.0.0.1:${port}${query}` })).rejects.toThrow(message)
     })
 
     it('keeps nothing of a run', async () => {

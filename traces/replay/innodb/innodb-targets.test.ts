@@ -1,6 +1,7 @@
 /** Who servers say that they are, recorded from each. */
-import type { Connection } from 'mysql2/promise'
+
 import { describe, expect, it } from 'vitest'
+import type { SqlSessions } from '../sql/sql-sessions.ts'
 import { rollbackLevel, serverAt } from './innodb-place.ts'
 import { headingOf, levelInForce } from './innodb-targets.ts'
 
@@ -14,8 +15,8 @@ const recorded = {
 
 function server(name: keyof typeof recorded): ReturnType<typeof serverAt> {
   const [version, ...settings]: Recorded = recorded[name]
-  const query = async (statement: string): Promise<unknown> => [statement === 'select version()' ? [[version]] : settings]
-  return serverAt(async () => ({ query, end: async () => {} }) as unknown as Connection)
+  const ask = async (statement: string): Promise<unknown> => (statement === 'select version()' ? [[version]] : settings)
+  return serverAt(async () => ({ ask, close: async () => {} }) as unknown as SqlSessions)
 }
 
 describe('a replay is headed by', () => {

@@ -1,12 +1,25 @@
 /** MariaDB and MySQL, for traces of transactions. */
 import { UserError } from '../../../checker/index.ts'
+import { privateTimeoutMs, targetTimeoutMs } from '../servers/timeout.ts'
 import { sqlLevels } from '../sql/sql-place.ts'
+import type { SqlSessions } from '../sql/sql-sessions.ts'
 import { SqlTransactions } from '../sql/sql-transactions.ts'
 import { type OpenTarget, openInWorkplace, required, type Target, type TargetOptions } from '../target.ts'
 import { transactionsPlan } from '../transactions/plan.ts'
 import { withVersion } from '../versions.ts'
 import { type InnodbServer, innodbPlace, rollbackLevel, serverAt, snapshotLevels, startOptions } from './innodb-place.ts'
-import { connectTo, type InnodbPrograms, mariadbPrograms, mariadbRemedy, mysqlPrograms, mysqlRemedy, startInnodb } from './innodb-server.ts'
+import {
+  connect,
+  connectTo,
+  type InnodbPrograms,
+  mariadbPrograms,
+  mariadbRemedy,
+  mysqlPrograms,
+  mysqlRemedy,
+  startInnodb,
+} from './innodb-server.ts'
+import { innodbSessions } from './innodb-sessions.ts'
+import { parseInnodbUrl } from './innodb-url.ts'
 
 const usualLevel = 'repeatable read'
 const levels = [usualLevel, ...sqlLevels.filter((level) => level !== usualLevel)]
@@ -16,6 +29,7 @@ export const mariadbTarget: Target = {
   about: 'MariaDB with InnoDB: a private server, or your own',
   models: ['transactions'],
   levels: [...levels, ...Object.values(snapshotLevels), rollbackLevel],
+  acceptsUrl: true,
   missing: () => (mariadbPrograms() === null ? mariadbRemedy : null),
   plan: transactionsPlan,
   open: (options) => openDatabase('mariadb', options, () => required(mariadbPrograms(), mariadbRemedy)),
@@ -26,6 +40,7 @@ export const mysqlTarget: Target = {
   about: 'MySQL with InnoDB: a private server, or your own',
   models: ['transactions'],
   levels: [...levels, rollbackLevel],
+  acceptsUrl: true,
   missing: () => (mysqlPrograms() === null ? mysqlRemedy : null),
   plan: transactionsPlan,
   open: (options) => openDatabase('mysql', options, () => required(mysqlPrograms(), mysqlRemedy)),
@@ -37,11 +52,15 @@ function openDatabase(target: 'mariadb' | 'mysql', options: TargetOptions, progr
     const started = startOptions(level)
     if (url !== undefined && started.length > 0)
       throw new UserError('bad-option', `${level} is a start option of the server (${started.join(' ')}); remove --target`)
-    const address = url === undefined ? { port: (await startInnodb(workplace(), programs(), started)).port } : { uri: url }
-    const open = (): ReturnType<typeof connectTo> => connectTo(address)
-    const server = await serverAt(open)
-    const place = innodbPlace(open, headingOf(target, server), name)
-    return { adapter: new SqlTransactions(place, levelInForce(level, server), keep), where: place.where }
+    const own = url === undefined ? null : parseInnodbUrl(url)
+    const port = own === null ? (await startInnodb(workplace(), programs(), started)).port : 0
+    const openSessions = (): Promise<SqlSessions> =>
+      own === null
+        ? innodbSessions(() => connectTo({ port }), privateTimeoutMs)
+        : innodbSessions(() => connect(own.config), targetTimeoutMs)
+    const server = await serverAt(openSessions)
+    const place = innodbPlace(openSessions, headingOf(target, server), name)
+    return { adapter: new SqlTransactions(place, levelInForce(level, server), keep), where: place.where, warnings: own?.warnings ?? [] }
   })
 }
 

@@ -1,30 +1,47 @@
-/** A schema of its own in a PostgreSQL database. */
+/** A scratch schema in a PostgreSQL database. */
 import type { Client } from 'pg'
-import { type SqlPlace, sqlPlace, waitsMs } from '../sql/sql-place.ts'
+import { privateTimeoutMs, targetTimeoutMs } from '../servers/timeout.ts'
+import { type SqlPlace, sqlPlace } from '../sql/sql-place.ts'
 import { withVersion } from '../versions.ts'
 import { PostgresSessions } from './postgres-sessions.ts'
 
-/** @param schema one that there is not */
-export async function postgresPlace(open: () => Promise<Client>, schema: string): Promise<SqlPlace> {
-  const client = await open()
-  const { rows } = await client.query<{ server_version: string }>('show server_version')
-  await client.end()
+/**
+ * @param schema must not exist yet
+ * @param isPrivate false for a server given with --target
+ */
+export async function postgresPlace(open: () => Promise<Client>, schema: string, isPrivate = true): Promise<SqlPlace> {
+  const connect = (): Promise<PostgresSessions> =>
+    PostgresSessions.start(open, { timeoutMs: isPrivate ? privateTimeoutMs : targetTimeoutMs })
   return sqlPlace({
     dialect: {
-      name: withVersion('PostgreSQL', rows[0]?.server_version.split(' ')[0] ?? ''),
-      // The first statement takes the snapshot.
-      begin: (level) => `begin isolation level ${level}; select 1`,
-      fetch: (key, cursor) => `declare ${cursor} cursor for select v from item where k = '${key}'; fetch 1 from ${cursor}`,
+      name: withVersion('PostgreSQL', await probeServer(await connect())),
+      // Serializable transactions lock what the query plan reads: with an index scan the rows, as in the model, and not the whole table.
+      // The SELECT takes the snapshot.
+      begin: ({ level, lockTimeoutMs }) =>
+        `begin isolation level ${level}; set local enable_seqscan = off; set local lock_timeout = ${lockTimeoutMs}; select pg_catalog.pg_backend_pid()`,
+      end: (action) => action,
+      fetch: (table, key, cursor) => `declare ${cursor} cursor for select v from ${table} where k = '${key}'; fetch 1 from ${cursor}`,
       update: (table, key, value) => `update ${table} set was = v, v = ${value} where k = '${key}' returning was`,
-      limitWaits: `set lock_timeout = '${waitsMs}ms'`,
-      refresh: 'rollback; reset lock_timeout',
+      // A logged table would join publications FOR ALL TABLES and stop their subscribers, which do not have it. A private server is killed
+      // at the end, which would empty an unlogged table despite --keep.
+      createTable: (table, columns) => `create ${isPrivate ? '' : 'unlogged '}table ${table} (${columns})`,
     },
-    where: `schema ${schema}`,
-    open,
-    create: `create schema ${schema}`,
-    // Serializable transactions lock what a plan reads: with an index that is the rows, as in the model, and not the table.
-    enter: `set search_path to ${schema}; set enable_seqscan to off`,
-    drop: `drop schema ${schema} cascade`,
-    sessions: PostgresSessions.start,
+    kind: 'schema',
+    name: schema,
+    connect,
   })
+}
+
+/** Returns the server's version and closes the sessions. Throws if a transaction cannot span several statements. */
+async function probeServer(sessions: PostgresSessions): Promise<string> {
+  try {
+    const version = String((await sessions.ask('show server_version'))[0]?.[0])
+    const { outcome } = await sessions.run('probe', 'begin')
+    if (outcome.kind === 'error')
+      throw new Error(`cannot start a transaction: ${outcome.message}; connect directly, or through a pool in transaction or session mode`)
+    await sessions.run('probe', 'rollback')
+    return version.split(' ')[0] ?? ''
+  } finally {
+    await sessions.close()
+  }
 }

@@ -218,11 +218,12 @@ class ReplicatedPostgres implements ReplicatedServer {
   async #open(): Promise<PostgresSessions> {
     const { acks, acksAre } = this.#settings
     const commit = acks === 0 ? localCommit : `set synchronous_commit = ${acksAre === 'of receipt' ? 'on' : 'remote_apply'}`
-    this.#sessions ??= await PostgresSessions.start(async () => {
+    const open = async (): Promise<Client> => {
       const client = await connectTo(this.port)
       await client.query(commit)
       return client
-    })
+    }
+    this.#sessions ??= await PostgresSessions.start(open, { reportsStandbyWaits: true })
     return this.#sessions
   }
 

@@ -2,21 +2,27 @@
 import type { Client, QueryArrayResult } from 'pg'
 import type { Json } from '../../../checker/index.ts'
 import type { OperationResult } from '../adapter.ts'
-import { type SqlConnection, type SqlServer, SqlSessions } from '../sql/sql-sessions.ts'
+import { privateTimeoutMs, withTimeout } from '../servers/timeout.ts'
+import { type SqlConnection, type SqlRows, type SqlServer, SqlSessions } from '../sql/sql-sessions.ts'
+
+interface SessionOptions {
+  readonly timeoutMs?: number
+  /** Whether a commit that waits for a synchronous standby counts as blocked. That is only right if the run controls the standbys. */
+  readonly reportsStandbyWaits?: boolean
+}
 
 export class PostgresSessions extends SqlSessions {
   readonly #server: Backends
 
-  private constructor(server: Backends) {
-    super(server)
+  private constructor(server: Backends, timeoutMs: number) {
+    super(server, timeoutMs)
     this.#server = server
   }
 
   /** @param open makes a connection */
-  static async start(open: () => Promise<Client>): Promise<PostgresSessions> {
-    const monitor = await open()
-    await monitor.query("set default_transaction_isolation = 'read committed'")
-    return new PostgresSessions(new Backends(open, monitor))
+  static async start(open: () => Promise<Client>, options: SessionOptions = {}): Promise<PostgresSessions> {
+    const { timeoutMs = privateTimeoutMs, reportsStandbyWaits = false } = options
+    return new PostgresSessions(new Backends(open, await open(), reportsStandbyWaits), timeoutMs)
   }
 
   /** Cancels the statement of an actor that was blocked, and tells what the server has warned of since it was sent. */
@@ -34,44 +40,52 @@ class Backends implements SqlServer {
   /** Asks the server what the others wait for. */
   readonly #monitor: Client
   readonly #warnings = new Map<number, string[]>()
+  readonly #reportsStandbyWaits: boolean
 
-  constructor(open: () => Promise<Client>, monitor: Client) {
+  constructor(open: () => Promise<Client>, monitor: Client, reportsStandbyWaits: boolean) {
     this.#open = open
     this.#monitor = monitor
+    this.#reportsStandbyWaits = reportsStandbyWaits
   }
 
   async connect(): Promise<SqlConnection> {
     const client = await this.#open()
-    const { rows } = await client.query<{ pid: number }>('select pg_backend_pid() as pid')
-    const id = rows[0]?.pid ?? -1
+    const id = (client as Client & { readonly processID: number }).processID
     client.on('notice', ({ message = '' }) => this.#warnings.get(id)?.push(message))
     return {
       id,
-      run: (statement, values) => {
+      run: (statement) => {
         this.#warnings.set(id, [])
         return client
-          .query<Json[]>({ text: statement, rowMode: 'array', ...(values.length > 0 && { values: [...values] }) })
+          .query<Json[]>({ text: statement, rowMode: 'array' })
           .then((result): OperationResult => answered(statement, result))
           .catch(failure)
       },
-      close: async (isBusy) => {
-        if (isBusy) (client as unknown as { connection: { stream: { destroy(): void } } }).connection.stream.destroy()
-        else await client.end().catch(() => {})
-      },
+      close: () => closeClient(client),
     }
   }
 
-  waitsFor(id: number, actors: ReadonlyMap<number, string>): Promise<string | null> {
-    return waitsFor(this.#monitor, id, actors)
+  async waitsFor(pid: number, actors: ReadonlyMap<number, string>): Promise<string | null> {
+    const { rows } = await this.#monitor.query<Waiting>(
+      `select pid, state, wait_event_type as kind, wait_event as event, pg_catalog.pg_blocking_pids(pid) as by
+       from pg_catalog.pg_stat_activity where pid in (${[pid, ...actors.keys()].join(', ')})`,
+    )
+    const row = rows.find((one) => one.pid === pid)
+    if (row?.state !== 'active') return null
+    if (row.event === 'SyncRep') return this.#reportsStandbyWaits ? 'a synchronous standby' : null
+    if (row.kind !== 'Lock' || !isHeldUp(pid, rows)) return null
+    return `${row.by.map((by) => actors.get(by) ?? `process ${by}`).join(' and ')} (${row.event})`
   }
 
   async cancel(id: number): Promise<void> {
     await this.#monitor.query('select pg_cancel_backend($1)', [id])
   }
 
-  async ask(statements: string): Promise<readonly (readonly Json[])[]> {
-    const result = await this.#monitor.query<Json[]>({ text: statements, rowMode: 'array' })
-    return lastOf(result).rows
+  /** At a default level of serializable, the monitor's reads could cause serialization failures in the actors' transactions. */
+  async ask(statement: string): Promise<SqlRows> {
+    const text = `begin isolation level read committed; ${statement}; commit`
+    const results = (await this.#monitor.query({ text, rowMode: 'array' })) as unknown as readonly QueryArrayResult<Json[]>[]
+    return results.at(-2)?.rows ?? []
   }
 
   /** What the server has warned of since the last statement was sent. */
@@ -79,9 +93,14 @@ class Backends implements SqlServer {
     return this.#warnings.get(id) ?? []
   }
 
-  async close(): Promise<void> {
-    await this.#monitor.end().catch(() => {})
+  close(): Promise<void> {
+    return closeClient(this.#monitor)
   }
+}
+
+/** `end` waits for the server to close its side, which a suspended server never does. */
+async function closeClient(client: Client): Promise<void> {
+  await withTimeout(client.end(), 1000).catch(() => client.connection.stream.destroy())
 }
 
 interface Waiting {
@@ -92,28 +111,15 @@ interface Waiting {
   readonly by: readonly number[]
 }
 
-async function waitsFor(monitor: Client, pid: number, actors: ReadonlyMap<number, string>): Promise<string | null> {
-  const { rows } = await monitor.query<Waiting>(
-    `select pid, state, wait_event_type as kind, wait_event as event, pg_blocking_pids(pid) as by
-     from pg_stat_activity where pid = any($1)`,
-    [[...actors.keys()]],
-  )
-  const row = rows.find((one) => one.pid === pid)
-  if (row?.state !== 'active') return null
-  if (row.event === 'SyncRep') return 'a synchronous standby'
-  if (row.kind !== 'Lock' || !isHeldUp(pid, rows)) return null
-  return `${row.by.map((by) => actors.get(by) ?? `process ${by}`).join(' and ')} (${row.event})`
-}
-
 /**
- * Whether it waits, in the end, for somebody who does nothing. Those who wait for each other in a cycle do not, and neither does who
- * waits for one whom the server has just chosen as the victim of a deadlock.
+ * Whether the chain of waits ends at an idle actor. Other waits end by themselves: a deadlock, a wait for its victim, and a wait for a
+ * process that is not part of the run, such as a backup.
  */
 function isHeldUp(pid: number, rows: readonly Waiting[]): boolean {
   const of = (one: number): Waiting | undefined => rows.find((row) => row.pid === one)
   const reached = new Set(of(pid)?.by)
   for (const next of reached) for (const other of of(next)?.by ?? []) reached.add(other)
-  return [...reached].some((one) => (of(one)?.state ?? 'idle in transaction') === 'idle in transaction')
+  return [...reached].some((one) => of(one)?.state === 'idle in transaction')
 }
 
 /** Errors of the server are definite: it has taken back the transaction. A lost connection tells nothing. */
@@ -129,8 +135,11 @@ function failure(error: unknown): OperationResult {
   }
 }
 
-/** Constraints, transactions that cannot go on, serialization failures and deadlocks, locks. All others are of the server. */
-const refusals = /^(?:23|25|40|55P03)/
+/**
+ * Unique violation, aborted transaction, serialization failure, deadlock, lock timeout. Any other error, such as a read-only server or an
+ * idle-transaction timeout, says nothing about isolation.
+ */
+const refusals = /^(?:23505|25P02|40001|40P01|55P03)$/
 
 /** The rows of a result, of several statements those of the last one, each as a list of its columns. */
 function answered(statement: string, result: QueryArrayResult<Json[]> | readonly QueryArrayResult<Json[]>[]): OperationResult {

@@ -1,4 +1,5 @@
 /** Connections of clients to Redis servers: each client has one of its own to each server. */
+import type { OperationError } from '../adapter.ts'
 import { type RedisAddress, RedisConnection } from './redis-server.ts'
 
 export class RedisClients {
@@ -34,8 +35,39 @@ export class RedisClients {
     }
   }
 
+  /**
+   * Closes all connections, then deletes the keys over a new one, because the run may have lost the others.
+   * @throws if the keys may remain on a server given with --target. A private server's data is deleted with its folder.
+   */
+  async closeAndDelete(keys: readonly string[]): Promise<void> {
+    const wasUsed = this.#connections.size > 0
+    this.close()
+    if (!wasUsed || keys.length === 0) return
+    for (const address of this.#addresses)
+      await deleteKeys(address, keys).catch((error: unknown) => ('url' in address ? Promise.reject(error) : null))
+  }
+
   close(): void {
     for (const connection of this.#connections.values()) connection.close()
     this.#connections.clear()
   }
+}
+
+async function deleteKeys(address: RedisAddress, keys: readonly string[]): Promise<void> {
+  const connection = await RedisConnection.open(address)
+  try {
+    const deleted = await connection.command('DEL', ...keys)
+    if (deleted.kind !== 'error') return
+    // A server that refused every write, or every access to these keys, also refuses DEL, but holds nothing of this run.
+    const found = await connection.command('EXISTS', ...keys)
+    const isClean = found.kind === 'ok' ? found.value === 0 : found.kind === 'error' && isKeyRefused(found)
+    if (!isClean) throw new Error(`DEL: ${deleted.message}`)
+  } finally {
+    connection.close()
+  }
+}
+
+/** The keys belong to another node of a cluster, or an ACL excludes them. */
+function isKeyRefused({ code, message }: OperationError): boolean {
+  return code === 'MOVED' || code === 'CLUSTERDOWN' || (code === 'NOPERM' && /\bkeys?\b/.test(message))
 }

@@ -2,9 +2,9 @@
 import { UserError } from '../../../checker/index.ts'
 import { LockAdapter } from '../locks/lock-adapter.ts'
 import { lockPlan } from '../locks/lock-plan.ts'
-import { openInWorkplace, refuseToKeep, required, type Target } from '../target.ts'
+import { openInWorkplace, refuseToKeep, type Target } from '../target.ts'
 import { RedisLock } from './redis-lock.ts'
-import { keysOf, type RedisAddress, RedisConnection, RedisServer, redisProgram, redisRemedy } from './redis-server.ts'
+import { keysOf, redisFor, redisProgram, redisRemedy } from './redis-server.ts'
 
 const [single, fenced, redlock] = ['SET NX PX', 'SET NX PX with fencing token', 'Redlock'] as const
 
@@ -13,6 +13,7 @@ export const redisLockTarget: Target = {
   about: 'a lock in Redis: one private server, your own, or five servers',
   models: ['chubby'],
   levels: [single, fenced, redlock],
+  acceptsUrl: true,
   missing: () => (redisProgram() === null ? redisRemedy : null),
   plan: lockPlan,
   open: (options) =>
@@ -21,13 +22,10 @@ export const redisLockTarget: Target = {
       const { url, level = single, keep = false } = options
       if (url !== undefined && level === redlock)
         throw new UserError('bad-option', `${redlock} needs five private servers; remove --target to start them`)
-      const servers: RedisAddress[] = url === undefined ? [] : [{ url }]
-      for (const address of servers) (await RedisConnection.open(address)).close()
-      while (servers.length < (level === redlock ? 5 : 1)) {
-        const { address } = await RedisServer.start(workplace(), required(redisProgram(), redisRemedy))
-        servers.push(address)
-      }
+      const { address, warnings } = await redisFor(options, workplace)
+      const servers = [address]
+      while (level === redlock && servers.length < 5) servers.push((await redisFor(options, workplace)).address)
       const lock = new RedisLock(servers, { level, root: keysOf(name), isFenced: level === fenced, keep })
-      return { adapter: new LockAdapter(lock), where: `keys ${keysOf(name)}*` }
+      return { adapter: new LockAdapter(lock), where: `keys ${keysOf(name)}*`, warnings }
     }),
 }

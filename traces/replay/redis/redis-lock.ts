@@ -81,7 +81,7 @@ export class RedisLock implements LockService {
   /** Whoever has the key in a majority of the servers. */
   async observe(): Promise<StoredLock> {
     const found = await this.#everywhere('monitor', 'GET', this.#place.lock)
-    const names = found.flatMap((one) => (one.kind === 'ok' && one.value !== null ? [String(one.value)] : []))
+    const names = found.filter((reply) => reply !== null).map(String)
     const acted = await (await this.#clients.of('monitor')).ask('GET', this.#place.resource)
     return { holder: names.find((name) => this.#isMajority(found, name)) ?? null, acted: acted === null ? null : Number(acted) }
   }
@@ -92,11 +92,7 @@ export class RedisLock implements LockService {
   }
 
   async remove(): Promise<void> {
-    for (let server = 0; !this.#place.isKept && server < this.#clients.servers; server += 1) {
-      const connection = await this.#clients.of('monitor', server).catch(() => null)
-      await connection?.command('DEL', this.#place.lock, this.#token, this.#place.resource)
-    }
-    this.#clients.close()
+    await this.#clients.closeAndDelete(this.#place.isKept ? [] : [this.#place.lock, this.#token, this.#place.resource])
   }
 
   /** One server after the other; whoever does not get a majority gives up what it got. */
@@ -110,15 +106,16 @@ export class RedisLock implements LockService {
     return null
   }
 
-  async #everywhere(client: string, command: string, ...args: readonly (string | number)[]): Promise<readonly OperationResult[]> {
-    const outcomes: OperationResult[] = []
+  /** The reply of each server. An error ends the step: counting it as a "no" would look like a lock that another client holds. */
+  async #everywhere(client: string, command: string, ...args: readonly (string | number)[]): Promise<readonly Json[]> {
+    const replies: Json[] = []
     for (let server = 0; server < this.#clients.servers; server += 1)
-      outcomes.push(await (await this.#clients.of(client, server)).command(command, ...args))
-    return outcomes
+      replies.push(granted(await (await this.#clients.of(client, server)).command(command, ...args)))
+    return replies
   }
 
-  #isMajority(outcomes: readonly OperationResult[], value: string | number): boolean {
-    return 2 * outcomes.filter((outcome) => outcome.kind === 'ok' && outcome.value === value).length > this.#clients.servers
+  #isMajority(replies: readonly Json[], value: string | number): boolean {
+    return 2 * replies.filter((reply) => reply === value).length > this.#clients.servers
   }
 }
 

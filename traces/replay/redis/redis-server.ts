@@ -2,11 +2,14 @@
 import type { Redis, RedisOptions } from 'ioredis'
 import { type Json, UserError } from '../../../checker/index.ts'
 import { thrownText } from '../../../core/errors.ts'
+import { redactUrl } from '../../../core/redact.ts'
 import type { OperationResult } from '../adapter.ts'
 import { findProgram } from '../servers/programs.ts'
+import { privateTimeoutMs, ResponseTimeoutError, targetTimeoutMs, withTimeout } from '../servers/timeout.ts'
 import type { PrivateServer, ServerSandbox } from '../servers/workplace.ts'
 import { required, type TargetOptions } from '../target.ts'
 import { withVersion } from '../versions.ts'
+import { parseRedisUrl } from './redis-url.ts'
 
 /** Where the program is; null where it is not installed. */
 export function redisProgram(): string | null {
@@ -90,40 +93,61 @@ export function keysOf(run: string): string {
 /** A port of a host, or a URL: `redis://user:password@host:6379/0`. */
 export type RedisAddress = { readonly host: string; readonly port: number } | { readonly url: string }
 
-/** One connection, which is never made again by itself. */
+/** One connection. It never reconnects. */
 export class RedisConnection {
   readonly #redis: Redis
+  /** Whether the server was given with --target. No trace crashes or reconfigures such a server, so none of its errors is a verdict. */
+  readonly #isUsers: boolean
 
-  private constructor(redis: Redis) {
+  private constructor(redis: Redis, isUsers: boolean) {
     this.#redis = redis
+    this.#isUsers = isUsers
   }
 
-  /** @throws UserError `bad-option` where the client is not installed; Error where nobody answers */
+  /** @throws UserError `bad-option` if the client is not installed or the URL is invalid; Error if the server is unreachable or refuses */
   static async open(address: RedisAddress): Promise<RedisConnection> {
     const Client = await client()
-    const redis = 'url' in address ? new Client(address.url, unaided) : new Client(address.port, address.host, unaided)
-    // A connection that is lost is told to whoever uses it next; of one that was never made, the first error says why.
+    const isUsers = 'url' in address
+    const { options, database } = isUsers ? parseRedisUrl(address.url) : { options: address, database: 0 }
+    const redis = new Client({ ...options, ...unaided })
+    // A lost connection is reported by the next command. If connecting fails, the first error has the cause.
     let first: unknown
     redis.on('error', (error) => {
       first ??= error
     })
-    try {
+    const handshake = async (): Promise<void> => {
       await redis.connect()
+      if (database !== 0) await redis.select(database)
+      // Without a password or a database, nothing has been sent yet. An ACL may forbid PING, but that is a response too.
+      else if (isUsers) await redis.ping().catch((error: Error) => (error.message.startsWith('NOPERM') ? null : Promise.reject(error)))
+    }
+    try {
+      await withTimeout(handshake(), isUsers ? targetTimeoutMs : privateTimeoutMs)
     } catch (error) {
       redis.disconnect()
-      const where = 'url' in address ? address.url.replace(/\/\/[^/]*@/, '//') : `${address.host}:${address.port}`
-      throw new Error(`no Redis server answers at ${where}: ${thrownText(first ?? error)}`)
+      const where = isUsers ? redactUrl(address.url) : `${address.host}:${address.port}`
+      const cause = first ?? error
+      const problem = isReplyError(cause) ? `the Redis server at ${where} refuses the connection` : `no Redis server answers at ${where}`
+      throw new Error(`${problem}: ${thrownText(cause)}`)
     }
-    return new RedisConnection(redis)
+    return new RedisConnection(redis, isUsers)
   }
 
-  /** Sends a command; settles when the server answers or the connection is lost, however long that takes. One that cannot be sent is an error. */
+  /** Sends a command, and never rejects. On a private server there is no timeout, because traces block commands on purpose. */
   async command(name: string, ...args: readonly (string | number)[]): Promise<OperationResult> {
+    const outcome = await this.#send(name, args)
+    return this.#isUsers && outcome.kind === 'error' ? { ...outcome, isUnrelated: true } : outcome
+  }
+
+  async #send(name: string, args: readonly (string | number)[]): Promise<OperationResult> {
     if (this.#redis.status !== 'ready')
       return { kind: 'error', code: 'not connected', message: `${name} was not sent: the connection is lost`, definite: true }
     try {
-      return { kind: 'ok', value: ((await this.#redis.call(name, ...args)) ?? null) as Json }
+      const reply = this.#redis.call(name, ...args)
+      return { kind: 'ok', value: ((await (this.#isUsers ? withTimeout(reply, targetTimeoutMs) : reply)) ?? null) as Json }
     } catch (error) {
+      // Later commands would queue behind the unanswered one.
+      if (error instanceof ResponseTimeoutError) this.close()
       return failure(error)
     }
   }
@@ -137,9 +161,17 @@ export class RedisConnection {
 
   /** Which server it is: `Redis 7.0.15`. Valkey tells for older clients which Redis it is like, too. */
   async product(): Promise<string> {
-    const info = String(await this.ask('INFO', 'server'))
+    const info = await this.info('server')
+    if (info === null) return 'Redis (unknown version)'
     const valkey = /^valkey_version:(\S+)/m.exec(info)?.[1]
     return valkey === undefined ? withVersion('Redis', /^redis_version:(\S+)/m.exec(info)?.[1] ?? '') : withVersion('Valkey', valkey)
+  }
+
+  /** A section of INFO; `null` if the server refuses the command, as an ACL with `-@dangerous` does. */
+  async info(section: string): Promise<string | null> {
+    const outcome = await this.command('INFO', section)
+    if (outcome.kind === 'error' && outcome.code === 'lost') throw new Error(`INFO: ${outcome.message}`)
+    return outcome.kind === 'ok' ? String(outcome.value) : null
   }
 
   /** What it waits for is lost. */
@@ -159,9 +191,27 @@ const unaided = {
   protocol: 2,
 } satisfies RedisOptions
 
-/** The server of the user, or else a private one. */
-export async function redisFor({ url }: TargetOptions, workplace: () => ServerSandbox): Promise<RedisAddress> {
-  return url === undefined ? (await RedisServer.start(workplace(), required(redisProgram(), redisRemedy))).address : { url }
+export interface RedisPlace {
+  readonly address: RedisAddress
+  readonly warnings: readonly string[]
+}
+
+/** Checks that the server given with --target is usable, or starts a private one. */
+export async function redisFor({ url }: TargetOptions, workplace: () => ServerSandbox): Promise<RedisPlace> {
+  if (url === undefined)
+    return { address: (await RedisServer.start(workplace(), required(redisProgram(), redisRemedy))).address, warnings: [] }
+  const connection = await RedisConnection.open({ url })
+  try {
+    return { address: { url }, warnings: [...parseRedisUrl(url).warnings, ...warnOfEviction((await connection.info('memory')) ?? '')] }
+  } finally {
+    connection.close()
+  }
+}
+
+function warnOfEviction(memoryInfo: string): readonly string[] {
+  const policy = /^maxmemory_policy:(\S+)/m.exec(memoryInfo)?.[1] ?? 'noeviction'
+  if (policy === 'noeviction' || /^maxmemory:0\s/m.test(memoryInfo)) return []
+  return [`The server evicts keys when its memory is full (maxmemory-policy ${policy}). An eviction during the run can change the verdict.`]
 }
 
 async function client(): Promise<typeof Redis> {
@@ -184,11 +234,15 @@ async function isReady(address: RedisAddress): Promise<boolean> {
 /** The only error by which Redis itself refuses what a trace may ask for. All others, such as OOM, MOVED or READONLY, are of the server. */
 const tooFewReplicas = 'NOREPLICAS'
 
+function isReplyError(error: unknown): boolean {
+  return error instanceof Error && error.name === 'ReplyError'
+}
+
 /** An error of the server is definite, with its first word as its code. A connection that is lost meanwhile tells nothing. */
 function failure(error: unknown): OperationResult {
-  const { name, message } = error instanceof Error ? error : { name: '', message: String(error) }
+  const message = error instanceof Error ? error.message : String(error)
   const [, code = 'ERR', text = message] = /^([A-Z]+) (.*)$/s.exec(message) ?? []
-  if (name === 'ReplyError')
+  if (isReplyError(error))
     return { kind: 'error', code, message: text, definite: true, ...(code !== tooFewReplicas && { isUnrelated: true }) }
   return { kind: 'error', code: 'lost', message, definite: false }
 }

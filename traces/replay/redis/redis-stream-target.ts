@@ -10,6 +10,7 @@ export const redisStreamTarget: Target = {
   about: 'a stream with a consumer group in Redis: a private server, or your own',
   models: ['sqs', 'consumer-offsets'],
   levels: streamLevels,
+  acceptsUrl: true,
   missing: () => (redisProgram() === null ? redisRemedy : null),
   plan: (replayed) => (replayed.trace.model === 'sqs' ? sqsPlan(replayed) : consumerPlan(replayed)),
   open: (options) =>
@@ -17,7 +18,7 @@ export const redisStreamTarget: Target = {
       refuseToKeep('redis-stream', options)
       const { keep = false } = options
       const level = streamLevels.find((one) => one === options.level) ?? streamLevels[0]
-      const address = await redisFor(options, workplace)
-      return { adapter: new RedisStream(address, { level, root: keysOf(name), keep }), where: `keys ${keysOf(name)}*` }
+      const { address, warnings } = await redisFor(options, workplace)
+      return { adapter: new RedisStream(address, { level, root: keysOf(name), keep }), where: `keys ${keysOf(name)}*`, warnings }
     }),
 }

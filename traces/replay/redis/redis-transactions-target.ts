@@ -9,6 +9,7 @@ export const redisTransactionsTarget: Target = {
   about: 'transactions in Redis: a private server, or your own',
   models: ['transactions'],
   levels: transactionLevels,
+  acceptsUrl: true,
   missing: () => (redisProgram() === null ? redisRemedy : null),
   plan: transactionsPlan,
   open: (options) =>
@@ -16,7 +17,7 @@ export const redisTransactionsTarget: Target = {
       refuseToKeep('redis-transactions', options)
       const { keep = false } = options
       const level = transactionLevels.find((one) => one === options.level) ?? transactionLevels[0]
-      const address = await redisFor(options, workplace)
-      return { adapter: new RedisTransactions(address, { level, root: keysOf(name), keep }), where: `keys ${keysOf(name)}*` }
+      const { address, warnings } = await redisFor(options, workplace)
+      return { adapter: new RedisTransactions(address, { level, root: keysOf(name), keep }), where: `keys ${keysOf(name)}*`, warnings }
     }),
 }

@@ -12,6 +12,11 @@ export const yjsTarget: Target = {
   isInProcess: true,
   missing: () => (hasYjs() ? null : yjsRemedy),
   plan: replicasPlan,
-  open: async (options, { nodes = 2 }, { trace }) =>
-    openInProcess('yjs', options, () => new ReplicaGroup(yjs(options.level), kindOf(trace.model), nodes)),
+  open: async (options, { nodes = 2 }, { trace }) => {
+    const isLevelUnused = options.level !== undefined && trace.model !== 'grow-only-counter'
+    return {
+      ...openInProcess('yjs', options, () => new ReplicaGroup(yjs(options.level), kindOf(trace.model), nodes)),
+      warnings: isLevelUnused ? [`--level has no effect on ${trace.model}: it only selects how a counter is stored.`] : [],
+    }
+  },
 }

@@ -1,78 +1,106 @@
-/** A place of its own in a database: only there anything is made, and all of it is removed in the end. */
+/**
+ * The scratch schema of a run (in MySQL, a database) and its two tables.
+ *
+ * The server may be a user's, behind a pooler that gives every transaction another connection. So every table name is qualified with the
+ * schema, no statement depends on session state, and only objects whose creation succeeded in this run are dropped.
+ */
 import type { SqlSessions } from './sql-sessions.ts'
 
-/** How a database says what the steps are. */
+/** Qualified table names. `item` always has the rows x and y; `rows` starts empty. */
+export interface SqlTables {
+  readonly item: string
+  readonly rows: string
+}
+
+export interface TransactionSettings {
+  readonly level: string
+  /** 0 for no limit. */
+  readonly lockTimeoutMs: number
+}
+
+/** The statements that differ between databases. */
 export interface Dialect {
-  /** Its name and version. */
+  /** Product and version. */
   readonly name: string
-  /** Begins a transaction whose snapshot is taken now, if it has one. */
-  begin(level: string): string
-  /** Reads an item through a cursor, where there are cursors. */
-  fetch(key: string, cursor: string): string
-  /** Sets what is there of a key to a value, and tells what it was before. */
+  /** Starts a transaction and takes its snapshot. Returns the ID of the server connection that runs the transaction. */
+  begin(settings: TransactionSettings, tables: SqlTables): string
+  /** Ends a transaction, and undoes the settings that `begin` made. */
+  end(action: 'commit' | 'rollback', level: string): string
+  /** Reads a key through a cursor, if the database has cursors. */
+  fetch(table: string, key: string, cursor: string): string
+  /** Sets the value of an existing key, and returns the previous value. */
   update(table: string, key: string, value: number): string
-  /** From now on, statements of this session wait for locks for `waitsMs` at most. */
-  readonly limitWaits: string
-  /** Ends the transaction of a session, if there is one, and takes its limit back. */
-  readonly refresh: string
+  createTable(table: string, columns: string): string
 }
 
 export interface SqlPlace {
   readonly dialect: Dialect
-  /** Makes the tables that the statements below use, empty as at first. */
-  prepare(): Promise<SqlSessions>
-  /** Where that is: `schema counterpoint_1`. */
+  readonly tables: SqlTables
+  /** For messages: `schema counterpoint_1`. */
   readonly where: string
-  /** Removes what was made. */
+  /** Creates the schema and its tables. Call `remove` even if this fails. */
+  prepare(): Promise<SqlSessions>
+  /** Restores the initial rows. */
+  reset(sessions: SqlSessions): Promise<void>
+  /** Drops what `prepare` created. */
   remove(): Promise<void>
 }
 
-/** How long those wait for locks who may not do so for ever: whole seconds, for MariaDB knows no less. */
-export const waitsMs = 1000
-
-/** What `prepare` makes, also in the place of what is there: items that are always there, and rows that come. */
-export const tablesSql: readonly string[] = [
-  'drop table if exists item, rows_p',
-  'create table item (k varchar(9) primary key, v int not null, was int not null default 0)',
-  'create table rows_p (k varchar(9) primary key, v int not null, was int not null default 0)',
-  "insert into item (k, v) values ('x', 0), ('y', 0)",
-]
-
-/** The isolation levels of the standard, by which databases call theirs. */
+/** The isolation levels of the SQL standard. */
 export const sqlLevels = ['read uncommitted', 'read committed', 'repeatable read', 'serializable'] as const
 
-interface PlaceOptions<Client> extends Pick<SqlPlace, 'dialect' | 'where'> {
-  readonly open: () => Promise<Client>
-  /** Statements: the first makes the place, the second goes there on each connection, the last removes it. */
-  readonly create: string
-  readonly enter: string
-  readonly drop: string
-  readonly sessions: (open: () => Promise<Client>) => Promise<SqlSessions>
+interface PlaceOptions {
+  readonly dialect: Dialect
+  readonly kind: 'schema' | 'database'
+  /** An identifier that needs no quoting. `prepare` fails if it is taken. */
+  readonly name: string
+  readonly connect: () => Promise<SqlSessions>
+  /** Throws if the server did not create the tables as requested. */
+  readonly verify?: (sessions: SqlSessions) => Promise<void>
 }
 
-export function sqlPlace<Client extends { query(statement: string): Promise<unknown>; end(): Promise<unknown> }>(
-  options: PlaceOptions<Client>,
-): SqlPlace {
-  const { dialect, where, open, create, enter, drop, sessions } = options
-  const run = async (statements: readonly string[]): Promise<void> => {
-    const client = await open()
-    try {
-      for (const statement of statements) await client.query(statement)
-    } finally {
-      await client.end()
-    }
-  }
+const columns = 'k varchar(9) primary key, v int not null, was int not null default 0'
+
+export function sqlPlace({ dialect, kind, name, connect, verify }: PlaceOptions): SqlPlace {
+  const tables: SqlTables = { item: `${name}.item`, rows: `${name}.rows_p` }
+  const where = `${kind} ${name}`
+  const insertItems = `insert into ${tables.item} (k, v) values ('x', 0), ('y', 0)`
+  /** In the order of creation: `schema s`, `table s.item`. */
+  const created: string[] = []
   return {
     dialect,
+    tables,
     where,
     prepare: async () => {
-      await run([create, enter, ...tablesSql])
-      return sessions(async () => {
-        const client = await open()
-        await client.query(enter)
-        return client
-      })
+      const sessions = await connect()
+      try {
+        await sessions.ask(`create ${where}`)
+        created.push(where)
+        for (const table of [tables.item, tables.rows]) {
+          await sessions.ask(dialect.createTable(table, columns))
+          created.push(`table ${table}`)
+        }
+        await verify?.(sessions)
+        await sessions.ask(insertItems)
+        return sessions
+      } catch (error) {
+        await sessions.close()
+        throw error
+      }
     },
-    remove: () => run([drop]),
+    reset: async (sessions) => {
+      for (const table of [tables.item, tables.rows]) await sessions.ask(`truncate table ${table}`)
+      await sessions.ask(insertItems)
+    },
+    remove: async () => {
+      if (created.length === 0) return
+      const sessions = await connect()
+      try {
+        // No CASCADE: it would also drop other users' objects that depend on ours.
+        for (const object of created.splice(0).reverse()) await sessions.ask(`drop ${object}`)
+      } finally {
+        await sessions.close()
+      }
+    },
   }
 }

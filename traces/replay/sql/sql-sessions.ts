@@ -1,36 +1,42 @@
-/** Sessions of a database, one for each actor, whose statements are blocked only if the server says so. */
+/** One database session per actor. A statement counts as blocked only if the server reports that it is waiting. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Json } from '../../../checker/index.ts'
+import { clock } from '../../../core/clock.ts'
 import type { Completed, OperationResult, StepResult } from '../adapter.ts'
-import { until } from '../servers/become.ts'
+import { ResponseTimeoutError, withTimeout } from '../servers/timeout.ts'
 
-/** A connection to a database, which runs one statement at a time. */
+/** Each row is a list of its columns. */
+export type SqlRows = readonly (readonly Json[])[]
+
+/** A client connection, which runs one statement at a time. */
 export interface SqlConnection {
-  /** What the server calls it. */
+  /** The process or thread ID from the handshake. A pooler makes one up. */
   readonly id: number
-  /** What a statement came to; of one that is ok, its rows, each as a list of its columns. It does not fail otherwise. */
-  run(statement: string, values: readonly unknown[]): Promise<OperationResult>
-  /** @param isBusy whether a statement has not ended, which would keep the connection open */
-  close(isBusy: boolean): Promise<void>
+  /** Never rejects. The value of a successful statement is its rows. */
+  run(statement: string): Promise<OperationResult>
+  /** Also works while a statement is running, and if the server does not respond. */
+  close(): Promise<void>
 }
 
-/** What the sessions of all databases need of one. */
+/** What sessions need from a database. */
 export interface SqlServer {
   connect(): Promise<SqlConnection>
   /**
-   * What the statement of a connection waits for, by the word of the server; null where it does not wait, or only for moments, as in a
-   * deadlock, which the server ends itself.
-   * @param actors those who have connections, by what the server calls these
+   * What the statement on a server connection is waiting for. `null` if it is not waiting, or if the wait will end by itself, as in a
+   * deadlock.
+   * @param actors by the ID of their server connection
    */
   waitsFor(id: number, actors: ReadonlyMap<number, string>): Promise<string | null>
-  /** The rows of the last of some statements of the run itself, each as a list of its columns; it sees what has been committed. */
-  ask(statements: string): Promise<readonly (readonly Json[])[]>
+  /** Runs a statement on the monitoring connection, in a transaction of its own at read committed. */
+  ask(statement: string): Promise<SqlRows>
   close(): Promise<void>
 }
 
 interface Session {
   readonly connection: SqlConnection
-  /** The statement that has not ended, or of which nobody has been told yet how it did. */
+  /** The server connection that runs its statements; `null` while a transaction is starting. */
+  id: number | null
+  /** The statement that is running, or whose outcome has not been reported yet. */
   open: Statement | null
 }
 
@@ -39,20 +45,40 @@ interface Statement {
   readonly ended: Promise<OperationResult>
 }
 
+const poolHint = 'if it is behind a pooler, the pool needs a free connection for each transaction of the trace, plus one'
+
 export class SqlSessions {
   readonly #server: SqlServer
+  readonly #timeoutMs: number
   readonly #sessions = new Map<string, Session>()
   readonly #actors = new Map<number, string>()
 
-  constructor(server: SqlServer) {
+  /** @param timeoutMs for each response, unless the server reports that the statement is blocked */
+  constructor(server: SqlServer, timeoutMs: number) {
     this.#server = server
+    this.#timeoutMs = timeoutMs
   }
 
-  /** Runs a statement until it ends or the server says that it waits; and tells which others it has let end. */
-  async run(actor: string, statement: string, values: readonly unknown[] = []): Promise<StepResult> {
+  /**
+   * Starts a transaction. A pooler assigns the server connection only now, and keeps it until the transaction ends.
+   * @param statement returns the ID of the server connection
+   */
+  async begin(actor: string, statement: string): Promise<StepResult> {
+    const session = await this.#session(actor)
+    session.id = null
+    const result = await this.run(actor, statement)
+    if (result.outcome.kind === 'ok') {
+      session.id = Number((result.outcome.value as SqlRows)[0]?.[0])
+      this.#actors.set(session.id, actor)
+    }
+    return result
+  }
+
+  /** Runs a statement until it ends or is blocked. Also reports the statements of other actors that it unblocked. */
+  async run(actor: string, statement: string): Promise<StepResult> {
     const session = await this.#session(actor)
     if (session.open !== null) throw new Error(`${actor} still waits for its last statement`)
-    const ended = session.connection.run(statement, values)
+    const ended = session.connection.run(statement)
     const open: Statement = { outcome: null, ended }
     session.open = open
     void ended.then((outcome) => {
@@ -61,23 +87,22 @@ export class SqlSessions {
     return { outcome: await this.#settle(session), completed: await this.#completed(actor) }
   }
 
-  /** Waits until the server has ended a statement that it said to be waiting: until it times out, that is. */
+  /** Waits until the server ends a blocked statement, for example by a lock timeout. */
   async expire(actor: string): Promise<StepResult> {
     const session = await this.#session(actor)
-    await until(() => session.open === null || session.open.outcome !== null)
-    const outcome = session.open?.outcome ?? null
+    const outcome = session.open === null ? null : await this.#bounded(session.open.ended).catch(() => null)
     if (outcome === null) return { outcome: { kind: 'unknown' }, completed: [] }
     session.open = null
     return { outcome, completed: await this.#completed(actor) }
   }
 
-  /** What has become of the statement of an actor that was blocked. */
+  /** The current outcome of an actor's blocked statement. */
   settle(actor: string): Promise<OperationResult> {
     this.waiting(actor)
     return this.#settle(this.#sessions.get(actor) as Session)
   }
 
-  /** The server has crashed: what the statements came to that were blocked. */
+  /** After a crash of the server: the outcomes of the statements that were blocked. */
   async lost(): Promise<readonly Completed[]> {
     const completed: Completed[] = []
     for (const [actor, { open }] of this.#sessions) if (open !== null) completed.push({ actor, outcome: await open.ended })
@@ -85,36 +110,35 @@ export class SqlSessions {
     return completed
   }
 
-  /** As {@link SqlServer.ask}. */
-  ask(statements: string): Promise<readonly (readonly Json[])[]> {
-    return this.#server.ask(statements)
+  /** See {@link SqlServer.ask}. */
+  ask(statement: string): Promise<SqlRows> {
+    return this.#bounded(this.#server.ask(statement))
   }
 
-  /** @param statements which end the transaction of a session, and bring back what it has set; a session that waits is closed */
-  async refresh(statements: string): Promise<void> {
+  /** Ends the transaction of every session with `rollback`. A session that is blocked, or in which that fails, is closed. */
+  async rollBackAll(rollback: string): Promise<void> {
     for (const [actor, { connection, open }] of this.#sessions) {
-      const isRefreshed = open === null && (await connection.run(statements, [])).kind === 'ok'
-      if (isRefreshed) continue
-      await connection.close(open !== null)
+      if (open === null && (await this.#bounded(connection.run(rollback))).kind === 'ok') continue
+      await connection.close()
       this.#sessions.delete(actor)
-      this.#actors.delete(connection.id)
     }
+    this.#actors.clear()
   }
 
   async close(): Promise<void> {
-    for (const { connection, open } of this.#sessions.values()) await connection.close(open !== null)
+    const connections = [...this.#sessions.values()].map(({ connection }) => connection)
     this.#sessions.clear()
-    await this.#server.close()
+    await Promise.all([...connections, this.#server].map((one) => one.close()))
   }
 
-  /** What the server calls the connection of an actor whose statement has not ended. */
+  /** The server connection of an actor whose statement is still running. */
   protected waiting(actor: string): number {
     const session = this.#sessions.get(actor)
-    if (session?.open == null) throw new Error(`${actor} waits for nothing`)
-    return session.connection.id
+    if (session?.open == null || session.id === null) throw new Error(`${actor} waits for nothing`)
+    return session.id
   }
 
-  /** Other statements that waited, and do not any more. */
+  /** The statements of other actors that are no longer blocked. */
   async #completed(actor: string): Promise<Completed[]> {
     const completed: Completed[] = []
     for (const [other, session] of this.#sessions) {
@@ -126,6 +150,7 @@ export class SqlSessions {
   }
 
   async #settle(session: Session): Promise<OperationResult> {
+    const deadline = clock.wall() + this.#timeoutMs
     for (;;) {
       await sleep(1)
       const ended = session.open?.outcome ?? null
@@ -133,7 +158,8 @@ export class SqlSessions {
         session.open = null
         return ended
       }
-      const on = await this.#server.waitsFor(session.connection.id, this.#actors)
+      if (clock.wall() > deadline) throw new ResponseTimeoutError(this.#timeoutMs, poolHint)
+      const on = session.id === null ? null : await this.#bounded(this.#server.waitsFor(session.id, this.#actors))
       if (on !== null && session.open?.outcome === null) return { kind: 'blocked', on }
     }
   }
@@ -141,9 +167,14 @@ export class SqlSessions {
   async #session(actor: string): Promise<Session> {
     const known = this.#sessions.get(actor)
     if (known !== undefined) return known
-    const session: Session = { connection: await this.#server.connect(), open: null }
+    const connection = await this.#server.connect()
+    const session: Session = { connection, id: connection.id, open: null }
     this.#sessions.set(actor, session)
-    this.#actors.set(session.connection.id, actor)
+    this.#actors.set(connection.id, actor)
     return session
+  }
+
+  #bounded<T>(request: Promise<T>): Promise<T> {
+    return withTimeout(request, this.#timeoutMs, poolHint)
   }
 }

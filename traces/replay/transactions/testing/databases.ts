@@ -9,6 +9,7 @@ import {
   mysqlPrograms,
   startInnodb,
 } from '../../innodb/innodb-server.ts'
+import { innodbSessions } from '../../innodb/innodb-sessions.ts'
 import { postgresPlace } from '../../postgres/postgres-place.ts'
 import {
   connectTo as connectToPostgres,
@@ -18,6 +19,7 @@ import {
   startPostgres,
 } from '../../postgres/postgres-server.ts'
 import { addedProgram, addedRemedy, newerPostgres } from '../../servers/testing/added-servers.ts'
+import { privateTimeoutMs } from '../../servers/timeout.ts'
 import { ServerSandbox } from '../../servers/workplace.ts'
 import type { SqlPlace } from '../../sql/sql-place.ts'
 
@@ -78,7 +80,7 @@ function innodbDatabase(name: string, programs: InnodbPrograms | null, remedy: s
     start: () =>
       started('innodb-test', async (workplace) => {
         const { port } = await startInnodb(workplace, programs as InnodbPrograms, options)
-        return async (place) => innodbPlace(() => connectToInnodb({ port }), name, place)
+        return async (place) => innodbPlace(() => innodbSessions(() => connectToInnodb({ port }), privateTimeoutMs), name, place)
       }),
   }
 }

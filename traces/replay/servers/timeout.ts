@@ -1,0 +1,26 @@
+/** Bounds on how long a server may take to respond. A suspended server, or a full connection pool, accepts connections but never answers. */
+
+/** For a server given with --target. */
+export const targetTimeoutMs = 15_000
+
+/** For a private server, which competes with this process for the processor. */
+export const privateTimeoutMs = 120_000
+
+export class ResponseTimeoutError extends Error {
+  override readonly name = 'ResponseTimeoutError'
+
+  constructor(timeoutMs: number, hint = '') {
+    super(`the server did not respond within ${timeoutMs / 1000} s${hint === '' ? '' : `; ${hint}`}`)
+  }
+}
+
+/**
+ * The request is not cancelled on a timeout; the caller must close the connection.
+ * @throws ResponseTimeoutError
+ */
+export function withTimeout<T>(request: Promise<T>, timeoutMs: number, hint?: string): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(() => reject(new ResponseTimeoutError(timeoutMs, hint)), timeoutMs)
+    request.then(resolve, reject).finally(() => clearTimeout(timer))
+  })
+}
