@@ -1,6 +1,6 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { availableParallelism, tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { expect, it } from 'vitest'
 import { usableCores } from './cores.ts'
 
@@ -14,12 +14,22 @@ it.each([
   [{ 'cpu.max': '100000000 100000\n' }, all],
   [{ 'cpu/cpu.cfs_quota_us': '-1\n', 'cpu/cpu.cfs_period_us': '100000\n' }, all],
   [{ 'cpu/cpu.cfs_quota_us': '100000\n', 'cpu/cpu.cfs_period_us': '100000\n' }, 1],
-])('a control group with %j leaves the cores that its limit is worth', (files, cores) => {
+  [{ self: '0::/work.slice/job.scope\n', 'work.slice/job.scope/cpu.max': '100000 100000\n' }, 1],
+  [{ self: '0::/work.slice/job.scope\n', 'work.slice/cpu.max': '100000 100000\n', 'work.slice/job.scope/cpu.max': 'max 100000\n' }, 1],
+  [{ self: '0::/work.slice\n', 'other.slice/cpu.max': '100000 100000\n' }, all],
+  [{ self: '0::/docker/abc\n', 'cpu.max': '100000 100000\n' }, 1],
+  [
+    { self: '3:cpuset:/other\n2:cpu,cpuacct:/job\n0::/\n', 'cpu/job/cpu.cfs_quota_us': '50000\n', 'cpu/job/cpu.cfs_period_us': '50000\n' },
+    1,
+  ],
+])('the smallest CPU quota of the cgroup and its ancestors limits the cores: %j', (files, cores) => {
   const folder = mkdtempSync(join(tmpdir(), 'counterpoint-cores-'))
   try {
-    mkdirSync(join(folder, 'cpu'))
-    for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text)
-    expect(usableCores(folder)).toBe(cores)
+    for (const [name, text] of Object.entries(files)) {
+      mkdirSync(dirname(join(folder, name)), { recursive: true })
+      writeFileSync(join(folder, name), text)
+    }
+    expect(usableCores(folder, join(folder, 'self'))).toBe(cores)
   } finally {
     rmSync(folder, { recursive: true })
   }

@@ -5,20 +5,40 @@ import { memoryLimit } from '../checker/search/limits.ts'
 import { clamp } from '../core/collections.ts'
 
 /**
- * In a container with a limit on processor time, Node 20 counts all cores of the host.
- * @param groups the folder of the control group
+ * The number of cores, reduced to the CPU quota of the process. Node 20 ignores quotas and counts all cores of the host.
+ * @param mount the mount point of the cgroup file system
+ * @param membership the file that lists the cgroups of this process
  */
-export function usableCores(groups = '/sys/fs/cgroup'): number {
-  const numbersIn = (file: string): number[] => {
-    try {
-      return readFileSync(`${groups}/${file}`, 'utf8').trim().split(' ').map(Number)
-    } catch {
-      return []
-    }
+export function usableCores(mount = '/sys/fs/cgroup', membership = '/proc/self/cgroup'): number {
+  const groups = readText(membership)
+  // cgroup v2 has one hierarchy and one file. v1 has a hierarchy per controller, and two files.
+  const quotas = [
+    ...ancestors(/^0::(.*)$/m.exec(groups)?.[1]).map((group) => readText(`${mount}${group}/cpu.max`).split(' ')),
+    ...ancestors(/^\d+:(?:[^:]*,)?cpu(?:,[^:]*)?:(.*)$/m.exec(groups)?.[1]).map((group) =>
+      ['quota', 'period'].map((name) => readText(`${mount}/cpu${group}/cpu.cfs_${name}_us`)),
+    ),
+  ]
+  // An unlimited group has the quota `max` (v2) or -1 (v1).
+  const limits = quotas.map(([quota, period]) => Number(quota) / Number(period)).filter((cores) => cores > 0)
+  return Math.max(1, Math.floor(Math.min(availableParallelism(), ...limits)))
+}
+
+/**
+ * A cgroup and all groups above it, whose quotas also apply. The root is the empty string; in a container it is the container's own group,
+ * even if the membership file gives the path on the host.
+ */
+function ancestors(group = '/'): readonly string[] {
+  const names = group.split('/').filter((name) => name !== '')
+  return ['', ...names.map((_, i) => `/${names.slice(0, i + 1).join('/')}`)]
+}
+
+/** Returns an empty string if the file cannot be read. */
+function readText(file: string): string {
+  try {
+    return readFileSync(file, 'utf8')
+  } catch {
+    return ''
   }
-  // Version 2 has one file, and version 1 has two. No limit is written as `max`, or as -1.
-  const [quota = 0, period = 1] = ['cpu.max', 'cpu/cpu.cfs_quota_us', 'cpu/cpu.cfs_period_us'].flatMap(numbersIn)
-  return quota > 0 ? Math.min(availableParallelism(), Math.max(1, Math.floor(quota / period))) : availableParallelism()
 }
 
 /** A core that is busy is no help. */
