@@ -1,13 +1,16 @@
 /** Judges tables by one search after the other, or by several at the same time. */
-import { type Model, type TableResult, UserError } from '../checker/index.ts'
+import { explore, type Model, type TableResult, UserError } from '../checker/index.ts'
 import { TableJudging, type TableSearch, tableOptionNames } from '../checker/table.ts'
 import { pick } from '../core/collections.ts'
 import { plural } from '../core/text/quantities.ts'
 import { inSlices, interruptible } from './interrupt.ts'
 import { clock, type Io } from './io.ts'
+import { loadModel } from './load-model.ts'
 import { type ProgressLine, progressText } from './progress.ts'
 import type { CheckRequest } from './reproduce.ts'
+import { needsIsolation, repeatIsolated } from './sweep/isolated-check.ts'
 import type { CheckOutcome, Runner } from './sweep/outcome.ts'
+import { takeSnapshot } from './sweep/snapshot.ts'
 
 /** What runs searches at the same time, and after how long it takes over. */
 export interface Spreading {
@@ -15,7 +18,10 @@ export interface Spreading {
   readonly afterMs: number
 }
 
-/** A limit on time is for all tables. */
+/**
+ * The time limit applies to all tables together.
+ * @param request its `model` must name a model with the same states as `model`, because other threads and processes load it by that name
+ */
 export async function judgeTables(
   model: Model,
   names: readonly string[],
@@ -24,6 +30,7 @@ export async function judgeTables(
   io: Io,
   spreading?: Spreading,
 ): Promise<readonly TableResult[]> {
+  const snapshot = takeSnapshot((await loadModel(request.model, io.cwd)).parts)
   const interruption = interruptible(io, progress)
   const { timeMs, ...limits } = pick(request, tableOptionNames)
   const end = performance.now() + (timeMs ?? Number.POSITIVE_INFINITY)
@@ -34,18 +41,25 @@ export async function judgeTables(
   const now = clock(io)
   const began = now()
 
-  const alone = (judging: TableJudging, wanted: TableSearch, say: (more: string) => void): Promise<void> =>
-    inSlices(judging.search(wanted, { ...limits, timeMs: end - performance.now(), signal: interruption.signal }), ({ search }) => {
+  const requestFor = ({ search }: TableSearch): CheckRequest => ({ ...limits, ...search, model: request.model })
+
+  const alone = async (judging: TableJudging, wanted: TableSearch, say: (more: string) => void): Promise<void> => {
+    const timeMs = end - performance.now()
+    if (interruption.signal.aborted || timeMs <= 0) return judging.answer(wanted, interruption.signal.aborted ? 'interrupted' : 'time')
+    const result = await inSlices(explore(model, { ...limits, ...wanted.search, timeMs, signal: interruption.signal }), (search) => {
       say(`; ${wanted.row}, ${wanted.column}: ${progressText(search, 'bfs')}`)
       return undefined
     })
+    if (!needsIsolation({ result })) return judging.answer(wanted, result)
+    const outcome = await repeatIsolated(requestFor(wanted), { result }, snapshot, signal)
+    judging.answer(wanted, interruption.signal.aborted ? 'interrupted' : resultOf(outcome, wanted))
+  }
 
   const together = async (judging: TableJudging, first: TableSearch, say: () => void, runner: Runner): Promise<void> => {
     const wanted = [first]
     for (let next = judging.take(); next !== null; next = judging.take()) wanted.push(next)
     const left = new Set(wanted)
-    const requests = wanted.map(({ search }): CheckRequest => ({ ...limits, ...search, model: request.model }))
-    await runner.run(requests, signal, (index, outcome) => {
+    await runner.run(wanted.map(requestFor), signal, (index, outcome) => {
       const search = wanted[index] as TableSearch
       judging.answer(search, resultOf(outcome, search))
       left.delete(search)

@@ -15,7 +15,7 @@ export function packageVersion(): string {
   return version
 }
 
-/** Tells builds of this package apart, which may have the same version: a clone changes from day to day. */
+/** Identifies the code on disk by its version and a hash, because builds from a clone differ without a change of version. */
 export function packageBuild(): string {
   if (import.meta.url.endsWith('.ts')) return `${packageVersion()} from sources`
   const folder = packageFolder()

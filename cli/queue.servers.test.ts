@@ -3,7 +3,7 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } f
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { RedisConnection, RedisServer, redisProgram, redisRemedy } from '../traces/replay/redis/redis-server.ts'
+import { RedisServer, redisProgram, redisRemedy } from '../traces/replay/redis/redis-server.ts'
 import { ServerSandbox } from '../traces/replay/servers/workplace.ts'
 import { type Finished, root, start } from './testing/process.ts'
 import { lockModel } from './testing/user-model.ts'
@@ -29,20 +29,26 @@ describe.skipIf(redisProgram() === null)(`check --queue${redisProgram() === null
     rmSync(folder, { recursive: true })
   })
 
-  const asked = (check: readonly string[], worker: readonly string[], workerFolder = folder): Promise<Finished> =>
-    withWorker(worker, workerFolder, () => start(['check', ...check, '--json', '--queue', url], folder))
+  const asked = (check: readonly string[], worker: readonly string[], workerFolder = folder, env = {}): Promise<Finished> =>
+    withWorker(worker, workerFolder, () => start(['check', ...check, '--json', '--queue', url], folder, undefined, env))
 
   /** Does something while one worker runs, in a folder of its own. */
   async function withWorker<T>(worker: readonly string[], workerFolder: string, use: () => Promise<T>): Promise<T> {
     let stop = (): void => {}
+    let ended: Promise<Finished> | undefined
     await new Promise<void>((resolve, reject) => {
-      const ended = start(['worker', ...worker, '--queue', url], workerFolder, (text, kill) => {
+      ended = start(['worker', ...worker, '--queue', url], workerFolder, (text, kill) => {
         stop = () => kill('SIGTERM')
         if (text.includes('waiting for checks')) resolve()
       })
       void ended.then(({ stderr }) => reject(new Error(stderr)))
     })
-    return use().finally(stop)
+    try {
+      return await use()
+    } finally {
+      stop()
+      await ended
+    }
   }
 
   it.concurrent('gives the same summary as one machine, though a worker is killed in the middle', async () => {
@@ -101,9 +107,10 @@ describe.skipIf(redisProgram() === null)(`check --queue${redisProgram() === null
     const check = ['./lock.ts', '--bug', 'no-guard']
     expect(verdicts(await asked(check, ['./lock.ts'], there))).toEqual(['violated'])
     writeFileSync(join(there, 'allowed.ts'), 'export const allowed = 9\n')
-    expect(verdicts(await asked(check, ['./lock.ts'], there))).toEqual([
-      'a worker has another version of the model (allowed.ts); copy the files to it',
-    ])
+    const mismatched = await asked(check, ['./lock.ts'], there, { COUNTERPOINT_QUEUE_TIMEOUT: '10' })
+    const difference = 'a worker has another version of the model (allowed.ts); copy the files to it'
+    expect([mismatched.status, verdicts(mismatched)]).toEqual([3, [difference]])
+    expect(mismatched.stderr).toContain(`no worker matches, waiting up to 10 s for one: ${difference}\n`)
   })
 
   it.concurrent('judges a specification with the configuration that was asked for, and with every option', async () => {
@@ -150,20 +157,6 @@ describe.skipIf(redisProgram() === null)(`check --queue${redisProgram() === null
         ].join(''),
       })
     })
-  })
-
-  it('says that the queue is lost, and which work it has forgotten', async () => {
-    const restart = async (): Promise<void> => {
-      const server = await RedisConnection.open({ url })
-      await server.ask('FLUSHALL')
-      await server.ask('CLIENT', 'KILL', 'SKIPME', 'yes')
-      server.close()
-    }
-    const { status, stdout, stderr } = await start(['check', 'two-phase-commit', '--queue', url], folder, (text) => {
-      if (text.includes('no worker takes')) void restart()
-    })
-    expect(stderr).toContain('the connection to the queue is lost; trying again (Ctrl-C to stop)\n')
-    expect([status, stdout]).toEqual([3, expect.stringContaining('was lost with the queue')])
   })
 
   it('says what is wrong with its address, without the password', async () => {

@@ -106,3 +106,28 @@ describe('a model that cannot be loaded twice', () => {
     expect(result).toEqual((await found(modelFile('twice.ts'), ...argv, '--workers', '1')).result)
   })
 })
+
+describe('--memory applies to each check', () => {
+  // Each check keeps 150 MB alive, and runs long enough for the limit to be polled. Two of them exceed the limit together.
+  const ballast = 'const ballast = new Map()'
+  const allocate = `const key = JSON.stringify(c)
+    if (!ballast.has(key)) ballast.set(key, Buffer.alloc(150 * 2 ** 20, 1));`
+  const verdicts = (checks: readonly CheckResult[]) => checks.map(({ verdict, limit }) => limit ?? verdict)
+
+  it.each(['1', '3'])('a sweep with --workers %s does not count the memory of other checks', async (workers) => {
+    const file = modelFile(`ballast-${workers}.ts`, ballast, allocate)
+    const { result } = await found(file, '--sweep', 'rounds=7..9', '--memory', '380m', '--workers', workers)
+    expect(verdicts(result.document.checks)).toEqual(['holds', 'holds', 'holds'])
+  })
+
+  it.each(['1', '3'])('a table with --workers %s does not count the memory of other cells', async (workers) => {
+    const file = modelFile(`ballast-table-${workers}.ts`, ballast, allocate)
+    const { result } = await found(file, '--table', '--memory', '380m', '--workers', workers)
+    expect(result).toEqual((await found(modelFile(`light-${workers}.ts`), '--table', '--workers', '1')).result)
+  })
+
+  it('a check that exceeds the limit by itself is inconclusive', async () => {
+    const { result } = await found(modelFile('heavy.ts', ballast, allocate), '--sweep', 'rounds=8..9', '--memory', '150m')
+    expect([result.status, verdicts(result.document.checks)]).toEqual([3, ['memory', 'memory']])
+  })
+})

@@ -1,26 +1,29 @@
-/** `counterpoint worker`: does what waits in a queue, with the models and specifications that it was started with and no others. */
+/** `counterpoint worker`: runs jobs from a queue, only for the models and specifications that it was started with. */
+import { setMaxListeners } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { isModel } from '../checker/language/model.ts'
 import { UserError } from '../core/errors.ts'
-import { visible } from '../core/text/text.ts'
-import { isSpec } from '../properties/spec.ts'
 import type { Command } from './command.ts'
 import { usableCores } from './cores.ts'
+import { interruptible } from './interrupt.ts'
 import { exitStatus, type Io } from './io.ts'
-import { loadDefault, loadModel, looksLikeFile } from './load-model.ts'
 import { packageBuild } from './package.ts'
+import { silentProgress } from './progress.ts'
 import { whole } from './quantities.ts'
 import { type CheckRequest, reproduceCommand } from './reproduce.ts'
 import { requestIn } from './sweep/asked.ts'
+import { OutageMonitor, openQueue, tryCleanup } from './sweep/connection.ts'
+import { Consumer, type JobResult, type Service } from './sweep/consumer.ts'
+import { isolatedCapacity, needsIsolation, runIsolated } from './sweep/isolated-check.ts'
 import { type CheckOutcome, verdictOf } from './sweep/outcome.ts'
-import { type Failed, type Job, openQueue, triesMax } from './sweep/queue.ts'
-import { type CheckJob, checkQueue } from './sweep/queued-checks.ts'
+import type { Failed } from './sweep/queue.ts'
 import { RunningJobs } from './sweep/running-jobs.ts'
-import { TaskThread } from './sweep/task-thread.ts'
+import { takeSnapshot } from './sweep/snapshot.ts'
+import { TaskThread, type WorkerTask } from './sweep/task-thread.ts'
+import { loadSource } from './sweep/worker-source.ts'
 import { flagsIn, type HistoryOutcome } from './verify/away.ts'
-import { type HistoryJob, historyQueue } from './verify/queued.ts'
+import { type HistoryJob, historyTopic } from './verify/queued.ts'
 
 interface Flags {
   readonly queue: string
@@ -35,107 +38,101 @@ export const defineWorker: Command = (command, io, end) => {
     .option('--workers <n>', 'number of checks of each model at a time (default: as many as there are cores)', whole(1))
     .addHelpText(
       'after',
-      '\nExamples:\n  counterpoint worker raft ./my-model.ts --queue redis://localhost:6379\n  counterpoint worker --histories ./my-spec.ts --queue redis://localhost:6379\n\nRuns until it is interrupted; its checks then go back to the queue.',
+      '\nExamples:\n  counterpoint worker raft ./my-model.ts --queue redis://localhost:6379\n  counterpoint worker --histories ./my-spec.ts --queue redis://localhost:6379\n\nRuns until it is interrupted; its checks then go back to the queue.\nThe password can also be given in COUNTERPOINT_QUEUE_PASSWORD.',
     )
     .action(async (names: readonly string[], flags: Flags) => end(await work(names, flags, io)))
 }
 
-/** Something that a worker does again and again. */
-interface Duty {
-  readonly queue: string
-  /** What comes of a job, with a line about it; `null` where the worker is to stop. */
-  do(job: Job, thread: TaskThread): Promise<readonly [outcome: object, said: string] | null>
-}
-
-async function work(names: readonly string[], { queue, histories, workers = usableCores() }: Flags, io: Io): Promise<number> {
-  const duties: Duty[] = histories === true ? [judging(historyQueue(null), undefined)] : []
-  for (const name of names) duties.push(await dutyOf(name, io))
-  if (duties.length === 0) throw new UserError('bad-option', 'nothing to check; name a model, or add --histories')
-  const { bullmq, options } = await openQueue(queue)
+async function work(names: readonly string[], { queue, histories = false, workers = usableCores() }: Flags, io: Io): Promise<number> {
   const build = packageBuild()
+  const totalSlots = workers * (names.length + (histories ? 1 : 0))
+  if (totalSlots === 0) throw new UserError('bad-option', 'nothing to check; name a model, or add --histories')
+  const services: Service[] = []
+  for (const name of names) {
+    const source = await loadSource(name, io.cwd)
+    services.push({ name, ...source, run: source.topic.noun === 'model' ? checkRunner(name, totalSlots) : historyRunner(name) })
+  }
+  if (histories) services.push({ name: 'histories', topic: historyTopic(null), snapshot: takeSnapshot([]), run: historyRunner(null) })
+
+  const connection = await openQueue(queue, io)
+  const interruption = interruptible(io, silentProgress(), 'the worker')
+  const interrupted = new Promise((resolve) => interruption.signal.addEventListener('abort', resolve))
   const stopping = new AbortController()
-  const running = new RunningJobs()
-
-  const takers = duties.map((duty) => {
-    const taker = new bullmq.Worker<Job, object>(
-      duty.queue,
-      async (job, token) => {
-        if (job.data.build !== build)
-          return { failed: `a worker runs another build of Counterpoint (${build}, not ${job.data.build}); install the same one` }
-        const done = await running.begin(() => inThread(duty, job.data, stopping.signal), job.stalledCounter >= triesMax - 1)
-        if (done === null) {
-          await job.moveToWait(token)
-          // Or this place would take the job again at once.
-          await running.ended()
-          throw new bullmq.WaitingError()
-        }
-        const [outcome, said] = done
-        io.stderr.write(`${said}\n`)
-        return outcome
-      },
-      { ...options, concurrency: workers, maxStalledCount: triesMax - 1, lockDuration: 10_000, stalledInterval: 5_000 },
-    )
-    // A connection that is lost is made again.
-    return taker.on('error', () => {})
-  })
-  const what = [...names, ...(histories === true ? ['histories'] : [])]
-  io.stderr.write(`waiting for checks of ${what.join(', ')} (Ctrl-C to stop)\n`)
-  await new Promise<void>((resolve) => {
-    io.onInterrupt(resolve)
-  })
-  stopping.abort()
-  await Promise.all(takers.map((taker) => taker.close()))
-  return exitStatus.holds
+  const context = { connection, running: new RunningJobs(), build, slots: workers, signal: stopping.signal, io }
+  // Every job listens to the signal and every consumer to the connection, and Node warns of more than ten listeners.
+  setMaxListeners(0, stopping.signal, connection.redis)
+  const consumers = services.map((service) => new Consumer(service, context))
+  let loops: readonly Promise<void>[] = []
+  const serve = async (monitor: OutageMonitor): Promise<void> => {
+    await Promise.all(consumers.map((consumer) => consumer.announce())).catch((error: unknown) => {
+      throw new UserError('bad-option', `--queue: ${connection.explain(error)}`)
+    })
+    io.stderr.write(`waiting for checks of ${services.map(({ name }) => name).join(', ')} (Ctrl-C to stop)\n`)
+    loops = consumers.map((consumer) => consumer.run(monitor))
+    await Promise.all(loops)
+  }
+  // A worker outlasts any outage.
+  const monitor = new OutageMonitor(connection, Number.POSITIVE_INFINITY, io)
+  try {
+    await Promise.race([serve(monitor), interrupted])
+    return exitStatus.holds
+  } finally {
+    stopping.abort()
+    monitor.stop()
+    await Promise.all(consumers.map((consumer) => consumer.jobsEnded()))
+    await tryCleanup(Promise.allSettled(loops).then(() => Promise.all(consumers.map((consumer) => consumer.leave()))))
+    connection.close()
+    interruption.end()
+  }
 }
 
-async function inThread(duty: Duty, job: Job, signal: AbortSignal): ReturnType<Duty['do']> {
+async function runInThread<Result>(task: WorkerTask, signal: AbortSignal): Promise<Result | Failed | null> {
   const thread = new TaskThread(signal)
-  return duty.do(job, thread).finally(() => thread.end())
+  return thread.run<Result>(task).finally(() => thread.end())
 }
 
-/** What a name on the command line asks for: checks of a model, or histories of a specification. */
-async function dutyOf(name: string, io: Io): Promise<Duty> {
-  if (looksLikeFile(name) && !/\.tla(#|$)/.test(name)) {
-    const is = (value: unknown) => isModel(value) || isSpec(value)
-    const exported = await loadDefault(name, io.cwd, { is, noun: 'model or specification', made: 'defineModel or defineSpec' })
-    if (isSpec(exported)) return judging(historyQueue(exported), name)
-  }
-  return {
-    queue: checkQueue(await loadModel(name, io.cwd)),
-    do: async (job, thread) => {
-      const { request, edition } = job as CheckJob
-      // The sender may call the model by another name, or file.
-      const asked: CheckRequest = { ...requestIn(request), model: name }
-      const outcome = await thread.run<CheckOutcome>({ request: asked, edition })
-      return outcome && [outcome, `${reproduceCommand(asked)}: ${verdictOf(outcome)}`]
-    },
+/** @param totalSlots how many jobs the worker runs at a time, of all kinds */
+function checkRunner(name: string, totalSlots: number): Service['run'] {
+  return async (payload, edition, signal) => {
+    // The submitter may know the model by another name or path.
+    const request: CheckRequest = { ...requestIn(payload), model: name }
+    const toResult = (outcome: CheckOutcome): JobResult => {
+      const detail = 'result' in outcome ? verdictOf(outcome) : 'refused' in outcome ? outcome.refused : outcome.failed
+      return { outcome, line: `${reproduceCommand(request)}: ${detail}`, hasVerdict: 'result' in outcome }
+    }
+    const outcome = await runInThread<CheckOutcome>({ request, edition }, signal)
+    if (outcome === null || !needsIsolation(outcome)) return outcome && toResult(outcome)
+    const run = (): Promise<JobResult | null> => runIsolated({ request, edition }, signal).then((second) => second && toResult(second))
+    return { ...toResult(outcome), repeat: { run, isExclusive: isolatedCapacity(request) < totalSlots } }
   }
 }
 
-/** @param model the module of a specification of the user's own */
-function judging(queue: string, model: string | undefined): Duty {
-  return {
-    queue,
-    do: async (job, thread) => {
-      const { parts, flags, printing, edition } = job as HistoryJob
-      const asked = { ...flagsIn(flags), ...(model !== undefined && { model }) }
-      const folder = mkdtempSync(join(tmpdir(), 'counterpoint-history-'))
-      try {
-        const here = parts.map(({ file, content }, i) => {
-          const path = join(folder, `${i}`)
-          writeFileSync(path, Buffer.from(content, 'base64'))
-          return { path, file }
-        })
-        const outcome = await thread.run<HistoryOutcome>({ parts: here, flags: asked, printing, edition })
-        return outcome && [outcome, `${visible(parts.map(({ file }) => file).join(' + '))}: ${wordFor(outcome)}`]
-      } finally {
-        rmSync(folder, { recursive: true })
+/** @param specFile the module of the user's specification; `null` for the bundled ones */
+function historyRunner(specFile: string | null): Service['run'] {
+  return async (payload, edition, signal) => {
+    const job = payload as HistoryJob
+    const flags = { ...flagsIn(job.flags), ...(specFile !== null && { model: specFile }) }
+    const folder = mkdtempSync(join(tmpdir(), 'counterpoint-history-'))
+    try {
+      const parts = job.parts.map(({ file, content }, i) => {
+        const path = join(folder, `${i}`)
+        writeFileSync(path, Buffer.from(content, 'base64'))
+        return { path, file }
+      })
+      const outcome = await runInThread<HistoryOutcome>({ parts, flags, printing: job.printing, edition }, signal)
+      if (outcome === null) return null
+      return {
+        outcome,
+        line: `${parts.map(({ file }) => file).join(' + ')}: ${describeOutcome(outcome)}`,
+        hasVerdict: 'summary' in outcome,
       }
-    },
+    } finally {
+      rmSync(folder, { recursive: true, force: true })
+    }
   }
 }
 
-function wordFor(outcome: HistoryOutcome | Failed): string {
+function describeOutcome(outcome: HistoryOutcome): string {
   if ('summary' in outcome) return outcome.summary.verdict
-  return visible('unread' in outcome ? outcome.unread : 'refused' in outcome ? outcome.refused : outcome.failed)
+  return 'unread' in outcome ? outcome.unread : 'refused' in outcome ? outcome.refused : outcome.failed
 }

@@ -34,13 +34,14 @@ export async function outcomeOf({ request, edition }: CheckTask, io: Io): Promis
     const { model, parts } = await loadModel(request.model, io.cwd)
     const other = edition === undefined ? [] : differences(edition, editionOf(parts))
     if (other.length > 0) return { failed: `a worker has another version of the model (${other.join(', ')}); copy the files to it` }
-    return await outcomeFor(model, request, io)
+    // The caller ends a task by terminating its thread or process, so the search must not handle Ctrl-C itself.
+    return await outcomeFor(model, request, io, new AbortController().signal)
   } catch (error) {
     return failureOf(error)
   }
 }
 
-export function outcomeFor(model: Model, request: CheckRequest, io: Io, signal?: AbortSignal): Promise<CheckOutcome> {
+export function outcomeFor(model: Model, request: CheckRequest, io: Io, signal: AbortSignal): Promise<CheckOutcome> {
   return search(model, request, true, io, signal).then(({ result }) => ({ result }), failureOf)
 }
 

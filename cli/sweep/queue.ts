@@ -1,184 +1,183 @@
 /**
- * Work for other machines. BullMQ keeps it in a Redis or Valkey, where `counterpoint worker`s take it; what one of them has when it dies goes to
- * another. A job names no code: a worker knows models and specifications by the names that it was started with.
+ * The queue's data in Redis, shared by submitters (`submit.ts`) and workers (`consumer.ts`).
+ *
+ * A *topic* is a model or a kind of history. Each *version* of a topic, that is each pair of a Counterpoint build and an edition of the
+ * user's files, has its own BullMQ queue, so a worker never receives a job that it would run with other code. A job names no code or files.
+ *
+ * Beside BullMQ's keys there are:
+ * - `bull:TOPIC:peer:ID`, the lease of a submitter or worker, which it renews while it lives. Workers cancel the jobs of a submitter
+ *   without a lease. `bull:TOPIC:peers` is the set of these IDs.
+ * - `bull:TOPIC:results:ID`, a hash of the results that a submitter has not yet acknowledged.
+ *
+ * Every key expires unless a live peer renews it, and any key may vanish through eviction or a restart of the server. Submitters poll their
+ * jobs and add the missing ones again. All scripts are idempotent, because the client resends unanswered commands after reconnecting.
  */
-import { randomUUID } from 'node:crypto'
-import { setTimeout } from 'node:timers/promises'
+import { createHash } from 'node:crypto'
 import type { QueueBaseOptions } from 'bullmq'
-import { thrownText, UserError } from '../../core/errors.ts'
-import type { Json } from '../../core/json.ts'
-import { RedisConnection } from '../../traces/replay/redis/redis-server.ts'
-import type { Io } from '../io.ts'
-import type { Edition } from './edition.ts'
+import { sortBy } from '../../core/collections.ts'
+import type { QueueConnection } from './connection.ts'
+import { differences, type Edition } from './edition.ts'
 
-export interface Job {
-  /** Of the package that asks; see `packageBuild`. */
+export interface Topic {
+  /** Starts with `counterpoint` and contains no colon. */
+  readonly name: string
+  /** How messages refer to the user's files. */
+  readonly noun: 'model' | 'specification'
+}
+
+export interface Version {
+  /** See `packageBuild`. */
   readonly build: string
-  /** What the files of the model or specification must be. */
   readonly edition: Edition
 }
 
-/** Why nothing came of a job. */
+export interface SubmitterPeer extends Version {
+  readonly role: 'submitter'
+  readonly id: string
+}
+
+export interface WorkerPeer extends Version {
+  readonly role: 'worker'
+  readonly id: string
+  /** How many jobs it runs at a time. */
+  readonly slots: number
+  /** The submitters whose jobs it is running. Those may have an earlier edition than the worker has now. */
+  readonly serving: readonly string[]
+  /** Why it takes no jobs, if its files have changed and cannot be loaded. */
+  readonly loadError?: string
+}
+
+export type Peer = SubmitterPeer | WorkerPeer
+
+/** The data of a BullMQ job. */
+export interface JobData {
+  readonly submitter: string
+  /** Identifies the result. A job that is added again keeps its index but gets a new BullMQ ID. */
+  readonly index: number
+  readonly payload: unknown
+}
+
+/** Why a job has no result. */
 export interface Failed {
   readonly failed: string
 }
 
-/** After so many workers that ended without a result, a job is given up. */
+/** A job fails after this many workers have died while running it. */
 export const triesMax = 3
 
-interface OpenQueue {
-  readonly url: string
-  readonly bullmq: typeof import('bullmq')
-  readonly options: QueueBaseOptions
+const leaseMs = 15_000
+const dataMs = 60_000
+
+/** Describes how a worker differs from a submitter, to follow the word "worker". Returns `null` if they match. */
+export function describeMismatch(worker: Version, submitter: Version, { noun }: Topic): string | null {
+  if (worker.build !== submitter.build)
+    return `runs another build of Counterpoint (${worker.build}, not ${submitter.build}); install the same one`
+  const files = differences(submitter.edition, worker.edition)
+  return files.length === 0 ? null : `has another version of the ${noun} (${files.join(', ')}); copy the files to it`
 }
 
-/** @throws UserError where BullMQ is not installed, or nobody answers */
-export async function openQueue(url: string): Promise<OpenQueue> {
-  if (!URL.canParse(url) || !/^rediss?:$/.test(new URL(url).protocol))
-    throw new UserError('bad-option', '--queue: expected the address of a Redis or Valkey, such as redis://localhost:6379')
-  const bullmq = await import('bullmq').catch(() => {
-    throw new UserError('bad-option', 'BullMQ, which keeps the queue, is not installed; run: npm install bullmq ioredis')
-  })
-  try {
-    const connection = await RedisConnection.open({ url })
-    // A server that wants a password lets anybody connect.
-    await connection.ask('PING').finally(() => connection.close())
-  } catch (error) {
-    if (/WRONGPASS|Authentication required/.test(thrownText(error)))
-      throw new UserError(
-        'bad-option',
-        `--queue: ${new URL(url).host} refuses the login; give user and password as in redis://USER:PASSWORD@HOST`,
-      )
-    throw new UserError('bad-option', `--queue: ${thrownText(error).replace(/\.$/, '')}; start one there, or correct the address`)
-  }
-  return { url, bullmq, options: { connection: { url, maxRetriesPerRequest: null } } }
-}
-
-/** Jobs are put into the queue by so many bytes at a time, and no more than a few of these wait there. */
-const batchBytes = 2 ** 24
-const waitingBytes = 2 ** 27
-
-interface GivenOut<Outcome> {
-  readonly signal: AbortSignal
-  readonly done: (index: number, outcome: Outcome | Failed) => void
-  /** What to say where nobody takes jobs from this queue yet. */
-  readonly alone: string
-  readonly io: Io
-}
-
-/** How long after the queue is back events of what was done in the meantime are waited for. */
-const eventsMs = 5000
+/** KEYS: peers, own lease. ARGV: prefix of leases, own ID, own description, lease in ms. Returns the descriptions of all live peers. */
+const announceScript = `
+redis.call('SET', KEYS[2], ARGV[3], 'PX', ARGV[4])
+redis.call('SADD', KEYS[1], ARGV[2])
+redis.call('PEXPIRE', KEYS[1], ARGV[4])
+local peers = {}
+for _, id in ipairs(redis.call('SMEMBERS', KEYS[1])) do
+  local peer = redis.call('GET', ARGV[1] .. id)
+  if peer then table.insert(peers, peer) else redis.call('SREM', KEYS[1], id) end
+end
+return peers`
 
 /**
- * The last event of a queue: whoever waits for those after it misses none. By itself, BullMQ waits for new ones, and misses what happens while it
- * asks again.
+ * KEYS: wait, active, events, stalled-check, the other keys of the queue. ARGV: prefix of jobs, expiry in ms.
+ * The expiry of stalled-check must stay as it is: it schedules the next search for jobs of dead workers.
  */
-async function lastEvent(url: string, key: string): Promise<string> {
-  const connection = await RedisConnection.open({ url })
-  try {
-    const [last] = (await connection.ask('XREVRANGE', key, '+', '-', 'COUNT', 1)) as [(readonly [id: string, ...rest: Json[]])?]
-    return last?.[0] ?? '0-0'
-  } finally {
-    connection.close()
-  }
+const expireScript = `
+redis.call('DEL', KEYS[3])
+if redis.call('EXISTS', KEYS[1], KEYS[2]) == 0 then return redis.call('DEL', unpack(KEYS)) end
+for i, key in ipairs(KEYS) do
+  if i ~= 4 then redis.call('PEXPIRE', key, ARGV[2]) end
+end
+for list = 1, 2 do
+  for _, id in ipairs(redis.call('LRANGE', KEYS[list], 0, -1)) do redis.call('PEXPIRE', ARGV[1] .. id, ARGV[2]) end
+end
+return 0`
+
+/** KEYS: results. ARGV: index, result, expiry in ms. */
+const storeScript = `
+redis.call('HSET', KEYS[1], ARGV[1], ARGV[2])
+return redis.call('PEXPIRE', KEYS[1], ARGV[3])`
+
+/** KEYS: results, wait, active. ARGV: the acknowledged indexes. */
+const pollScript = `
+for _, index in ipairs(ARGV) do redis.call('HDEL', KEYS[1], index) end
+return { redis.call('HGETALL', KEYS[1]), redis.call('LRANGE', KEYS[2], 0, -1), redis.call('LRANGE', KEYS[3], 0, -1) }`
+
+export interface Poll {
+  readonly results: ReadonlyMap<number, unknown>
+  /** The IDs of waiting and running jobs. A worker stores the result first, so a job that is in neither collection is lost. */
+  readonly queued: ReadonlySet<string>
 }
 
-/** Has workers do jobs, and tells of each when it is done. Returns when all are, or at the signal. */
-export async function giveOut<Outcome>(
-  { url, bullmq, options }: OpenQueue,
-  name: string,
-  jobs: Iterable<Job>,
-  { signal, done, alone, io }: GivenOut<Outcome>,
-): Promise<void> {
-  const lastEventId = await lastEvent(url, new bullmq.QueueKeys().toKey(name, 'events'))
-  const queue = new bullmq.Queue<Job, Outcome>(name, options)
-  const events = new bullmq.QueueEvents(name, { ...options, lastEventId })
-  const run = randomUUID()
-  const waiting = new Map<string, { readonly index: number; readonly bytes: number }>()
-  let held = 0
-  let wake = (): void => {}
-  let thrown: { readonly error: unknown } | null = null
-  const end = (jobId: string, outcome: Outcome | Failed): void => {
-    const job = waiting.get(jobId)
-    if (job === undefined || signal.aborted) return
-    waiting.delete(jobId)
-    held -= job.bytes
-    try {
-      done(job.index, outcome)
-    } catch (error) {
-      thrown = { error }
-    }
-    wake()
-  }
-  /** Until no more than these bytes wait. */
-  const until = async (bytes: number): Promise<void> => {
-    while (!signal.aborted && thrown === null && held > bytes)
-      await new Promise<void>((resolve) => {
-        wake = resolve
-      })
-    if (thrown !== null) throw thrown.error
-  }
-  signal.addEventListener('abort', () => wake())
-  let isLost = false
-  const lost = async (): Promise<void> => {
-    if (isLost || signal.aborted) return
-    isLost = true
-    io.stderr.write('the connection to the queue is lost; trying again (Ctrl-C to stop)\n')
-    // Is answered once the connection is back.
-    await queue.getWorkersCount()
-    await setTimeout(eventsMs, undefined, { signal })
-    // A server that keeps nothing on its disk has forgotten them.
-    for (const jobId of [...waiting.keys()]) if (!(await queue.getJob(jobId))) end(jobId, { failed: 'was lost with the queue' })
-    isLost = false
-  }
-  const tell = (): void => void lost().catch(() => {})
-  queue.on('error', tell)
-  queue.on('ioredis:close', tell)
-  events.on('error', tell)
-  // The event has the value, already parsed.
-  events.on('completed', ({ jobId, returnvalue }) => end(jobId, returnvalue as unknown as Outcome))
-  events.on('failed', ({ jobId, failedReason }) => end(jobId, { failed: reasonOf(failedReason) }))
-  try {
-    await events.waitUntilReady()
-    let index = 0
-    for (const batch of batches(jobs)) {
-      const all = batch.map(({ data, bytes }) => {
-        const jobId = `${run}-${index}`
-        waiting.set(jobId, { index: index++, bytes })
-        held += bytes
-        return { name, data, opts: { jobId, removeOnComplete: true, removeOnFail: true } }
-      })
-      await queue.addBulk(all)
-      if (index === all.length && (await queue.getWorkersCount()) === 0) io.stderr.write(`${alone}\n`)
-      await until(waitingBytes)
-      if (signal.aborted) return
-    }
-    await until(0)
-  } finally {
-    // Everything else would wait for the connection, and so does the end of this.
-    if (isLost) for (const one of [events, queue]) one.disconnect().catch(() => {})
-    else {
-      await Promise.all([...waiting.keys()].map((jobId) => queue.remove(jobId).catch(() => {})))
-      await Promise.all([events.close(), queue.close()])
-    }
-  }
-}
+/** The keys of one version of a topic. */
+export class Channel {
+  readonly version: Version
+  /** The name and options of the BullMQ queue. */
+  readonly name: string
+  readonly options: QueueBaseOptions
+  readonly #redis: QueueConnection['redis']
+  readonly #topicKey: (suffix: string) => string
+  readonly #queueKey: (suffix: string) => string
 
-function* batches(jobs: Iterable<Job>): Generator<{ readonly data: Job; readonly bytes: number }[]> {
-  let batch: { readonly data: Job; readonly bytes: number }[] = []
-  let total = 0
-  for (const data of jobs) {
-    const bytes = JSON.stringify(data).length
-    batch.push({ data, bytes })
-    total += bytes
-    if (total < batchBytes) continue
-    yield batch
-    batch = []
-    total = 0
+  constructor({ redis, bullmq }: QueueConnection, topic: Topic, version: Version) {
+    const files = sortBy(Object.entries(version.edition), ([name]) => name)
+    const digest = createHash('sha256').update(JSON.stringify([version.build, files]))
+    const keys = new bullmq.QueueKeys()
+    this.version = version
+    this.name = `${topic.name}@${digest.digest('hex').slice(0, 24)}`
+    // The version check needs INFO, which restricted users lack.
+    this.options = { connection: redis, skipVersionCheck: true, skipWaitingForReady: true }
+    this.#redis = redis
+    this.#topicKey = (suffix) => keys.toKey(topic.name, suffix)
+    this.#queueKey = (suffix) => keys.toKey(this.name, suffix)
   }
-  if (batch.length > 0) yield batch
-}
 
-function reasonOf(reason: string): string {
-  return reason.includes('stalled') ? `ended ${triesMax} workers without a result` : reason
+  /** Creates or renews a lease, and returns the live peers of all versions of the topic. */
+  async announce(self: Peer): Promise<readonly Peer[]> {
+    const keys = ['peers', `peer:${self.id}`].map(this.#topicKey)
+    const peers = await this.#run(announceScript, keys, [this.#topicKey('peer:'), self.id, JSON.stringify(self), leaseMs])
+    return (peers as readonly string[]).map((peer) => JSON.parse(peer) as Peer)
+  }
+
+  /** Ends a lease, and deletes the peer's results if it is a submitter. */
+  async leave(id: string): Promise<void> {
+    await this.#redis.del(this.#topicKey(`peer:${id}`), this.#topicKey(`results:${id}`))
+    await this.#redis.srem(this.#topicKey('peers'), id)
+  }
+
+  /**
+   * Deletes BullMQ's keys if the queue is empty, and otherwise renews their expiry. BullMQ sets none, so this must follow its operations.
+   * Always deletes the event stream, which has no reader.
+   */
+  async expire(): Promise<void> {
+    const keys = ['wait', 'active', 'events', 'stalled-check', 'stalled', 'id', 'meta', 'marker', 'pc'].map(this.#queueKey)
+    await this.#run(expireScript, keys, [this.#queueKey(''), dataMs])
+  }
+
+  async storeResult({ submitter, index }: JobData, result: unknown): Promise<void> {
+    await this.#run(storeScript, [this.#topicKey(`results:${submitter}`)], [index, JSON.stringify(result), dataMs])
+  }
+
+  /** Deletes the acknowledged results, and reads the remaining ones and the state of the queue atomically. */
+  async poll(submitter: string, acknowledged: readonly number[]): Promise<Poll> {
+    const keys = [this.#topicKey(`results:${submitter}`), this.#queueKey('wait'), this.#queueKey('active')]
+    const [fields, waiting, active] = (await this.#run(pollScript, keys, acknowledged)) as [string[], string[], string[]]
+    const results = new Map<number, unknown>()
+    for (let i = 0; i < fields.length; i += 2) results.set(Number(fields[i]), JSON.parse(fields[i + 1] as string))
+    return { results, queued: new Set([...waiting, ...active]) }
+  }
+
+  #run(script: string, keys: readonly string[], args: readonly (string | number)[]): Promise<unknown> {
+    return this.#redis.eval(script, keys.length, ...keys, ...args)
+  }
 }

@@ -6,19 +6,18 @@ import type { Io } from '../io.ts'
 import type { LoadedModel } from '../load-model.ts'
 import { packageBuild } from '../package.ts'
 import { commandText } from '../reproduce.ts'
-import { type Asked, askedOf } from './asked.ts'
+import { askedOf } from './asked.ts'
+import { openQueue } from './connection.ts'
 import { editionOf } from './edition.ts'
 import type { CheckOutcome, Runner } from './outcome.ts'
-import { giveOut, type Job, openQueue } from './queue.ts'
+import type { Topic } from './queue.ts'
+import { submit } from './submit.ts'
 
-export interface CheckJob extends Job {
-  readonly request: Asked
-}
-
-/** A specification has a queue for each of its configurations. */
-export function checkQueue({ model, file }: LoadedModel): string {
+/** A TLA+ specification has a topic for each of its configurations. */
+export function checkTopic({ model, file }: LoadedModel): Topic {
   const [, name, configuration = `${name}.cfg`] = /([^\\/]+)\.tla(?:#(.+))?$/is.exec(file ?? '') ?? []
-  return ['counterpoint', model.name, ...(name === undefined ? [] : [basename(configuration)])].map(encodeURIComponent).join('-')
+  const parts = ['counterpoint', model.name, ...(name === undefined ? [] : [basename(configuration)])]
+  return { name: parts.map(encodeURIComponent).join('-'), noun: 'model' }
 }
 
 export async function queued(loaded: LoadedModel, url: string, io: Io): Promise<Runner> {
@@ -28,14 +27,14 @@ export async function queued(loaded: LoadedModel, url: string, io: Io): Promise<
       'bad-option',
       `--queue: ${basename(reader)} reads the environment (IOEnv), which workers do not share; use a constant`,
     )
-  const open = await openQueue(url)
-  const [build, edition] = [packageBuild(), editionOf(loaded.parts)]
+  const [topic, version] = [checkTopic(loaded), { build: packageBuild(), edition: editionOf(loaded.parts) }]
+  const connection = await openQueue(url, io)
   return {
     run: (requests, signal, done) => {
-      const jobs = requests.map((request): CheckJob => ({ request: askedOf(request), build, edition }))
       const command = commandText('worker', [requests[0]?.model ?? ''], [])
-      const alone = `no worker takes checks of ${loaded.model.name} yet; start one: ${command} --queue <url>`
-      return giveOut<CheckOutcome>(open, checkQueue(loaded), jobs, { signal, done, alone, io })
+      const noWorkerHint = `no worker takes checks of ${loaded.model.name} yet; start one: ${command} --queue <url>`
+      return submit<CheckOutcome>(connection, { topic, version, payloads: requests.map(askedOf), signal, done, noWorkerHint }, io)
     },
+    end: async () => connection.close(),
   }
 }

@@ -9,6 +9,7 @@ import type { Printing } from '../io.ts'
 import { elapsed } from '../quantities.ts'
 import { commandText, reproduceCommand } from '../reproduce.ts'
 import { verdictMarks, whyText } from '../summary.ts'
+import { warningsText } from '../warnings.ts'
 import { type Checked, verdictOf } from './outcome.ts'
 
 const order: readonly Verdict[] = ['violated', 'inconclusive', 'holds']
@@ -22,7 +23,8 @@ function foundIn({ outcome }: Checked): readonly Violation[] {
   return 'result' in outcome ? foundBy(outcome.result) : []
 }
 
-export function sweepText(model: Model, checked: readonly Checked[], { width, colour }: Printing): string {
+export function sweepText(model: Model, checked: readonly Checked[], warnings: readonly string[], printing: Printing): string {
+  const { width, colour } = printing
   const rows = sortBy(checked, ({ outcome }) => ('refused' in outcome ? order.length : order.indexOf(verdictOf(outcome)))).map(
     (each): StyledText => [...headOf(each), span(`  ${visible(variantOf(each, checked))}: ${visible(outcomeText(each))}`)],
   )
@@ -41,13 +43,14 @@ export function sweepText(model: Model, checked: readonly Checked[], { width, co
     ...wrap([span(`${totals.join(', ')}; ${plural(states, 'state')} in ${elapsed(seconds)} of search`)], { width, indent: 2 }),
     ...(never.length === 0 ? [] : wrap([span(`never enabled in any of them: ${never.join(', ')}`, 'yellow')], { width, indent: 2 })),
   ]
+  const summary = `${printed(lines, colour)}${warningsText(warnings, printing)}`
   const found = smallest(checked)
   const source = checked.find((each) => found !== null && foundIn(each).includes(found))
-  if (found === null || source === undefined) return printed(lines, colour)
+  if (found === null || source === undefined) return summary
   const drawn = showTrace(model, { ...found.trace, part: found.part }, { width, colour })
   const { out } = source.request
   const replay = out === undefined || out === '-' ? '' : `replay: ${commandText('replay', [out], [])}\n`
-  return `${printed(lines, colour)}\n${drawn}\nreproduce: ${reproduceCommand(source.request)}\n${replay}`
+  return `${summary}\n${drawn}\nreproduce: ${reproduceCommand(source.request)}\n${replay}`
 }
 
 function headOf({ outcome }: Checked): StyledText {

@@ -12,6 +12,7 @@ import { type LoadedModel, loadModel } from '../load-model.ts'
 import { progressBeside } from '../progress.ts'
 import type { CheckRequest } from '../reproduce.ts'
 import { saveTrace } from '../trace-file.ts'
+import { QueueOutageError } from './connection.ts'
 import { type Checked, type CheckOutcome, type Runner, verdictOf } from './outcome.ts'
 import { smallest, sweepText } from './report.ts'
 
@@ -19,10 +20,13 @@ export interface SweepOptions {
   readonly json: boolean
   /** Whether the first violation ends the rest. */
   readonly failFast: boolean
+  /** Warnings about the command as a whole. */
+  readonly warnings?: readonly string[]
   readonly runnerFor: (loaded: LoadedModel) => Promise<Runner>
 }
 
-export async function checkAll(requests: readonly CheckRequest[], { json, failFast, runnerFor }: SweepOptions, io: Io): Promise<number> {
+export async function checkAll(requests: readonly CheckRequest[], options: SweepOptions, io: Io): Promise<number> {
+  const { json, failFast, runnerFor } = options
   const [{ model: name, out } = { model: '' }] = requests
   const loaded = await loadModel(name, io.cwd)
   requireOutputs([['--out', out]], [['model', loaded.file]], io.cwd)
@@ -38,6 +42,7 @@ export async function checkAll(requests: readonly CheckRequest[], { json, failFa
   const enough = new AbortController()
   const signal = AbortSignal.any([interruption.signal, enough.signal])
   let done = 0
+  let outage: QueueOutageError | null = null
   try {
     await runner.run(
       wanted.map((i) => requests[i] as CheckRequest),
@@ -48,18 +53,24 @@ export async function checkAll(requests: readonly CheckRequest[], { json, failFa
         if (failFast && verdictOf(outcome) === 'violated') enough.abort()
       },
     )
+  } catch (error) {
+    if (!(error instanceof QueueOutageError) || done === 0) throw error
+    outage = error
   } finally {
     progress.clear()
     interruption.end()
     await runner.end?.()
   }
-  const why = interruption.signal.aborted ? 'interrupted' : 'not run: another check found a violation'
+  const why = interruption.signal.aborted ? 'interrupted' : (outage?.message ?? 'not run: another check found a violation')
   const checked = requests.map((request, i): Checked => ({ request, outcome: outcomes[i] ?? { failed: why } }))
   const found = smallest(checked)
   if (found !== null && out !== undefined) saveTrace({ ...found.trace, part: found.part }, out, io, loaded)
   const verdict = worst(checked)
-  if (json) io.stdout.write(`${JSON.stringify({ model: loaded.model.name, verdict, checks: checked.map(documentOf) }, null, 2)}\n`)
-  else io.stdout.write(sweepText(loaded.model, checked, printingTo(io)))
+  const warnings = collectWarnings(options.warnings ?? [], checked)
+  const document = { model: loaded.model.name, verdict, warnings, checks: checked.map(documentOf) }
+  if (json) io.stdout.write(`${JSON.stringify(document, null, 2)}\n`)
+  else io.stdout.write(sweepText(loaded.model, checked, warnings, printingTo(io)))
+  if (outage !== null && verdict !== 'violated') throw outage
   return interruption.signal.aborted ? exitStatus.interrupted : exitStatus[verdict]
 }
 
@@ -72,6 +83,11 @@ function refusalOf({ model }: LoadedModel, request: CheckRequest): string | null
     if (isUserError(error) && error.code === 'bad-constant') return error.message
     throw error
   }
+}
+
+/** Checks often share a warning; the summary has it once. */
+function collectWarnings(general: readonly string[], checked: readonly Checked[]): readonly string[] {
+  return [...new Set([...general, ...checked.flatMap(({ outcome }) => ('result' in outcome ? outcome.result.warnings : []))])]
 }
 
 /** Constants that the model refuses have no verdict. */

@@ -1,22 +1,31 @@
-/** A thread that does what `task-thread.ts` gives it, one task after the other. */
+/** Entry point of the threads of `task-thread.ts` and the processes of `isolated-check.ts`. Runs one task at a time. */
 import { Console } from 'node:console'
 import { parentPort } from 'node:worker_threads'
+import { inlineLess } from '../../core/inlining.ts'
 import { processIo } from '../io.ts'
 import { loadModel } from '../load-model.ts'
 import { failureOf, outcomeOf } from './outcome.ts'
 import type { WorkerTask } from './task-thread.ts'
 
-// What a user's model prints must not get between the results.
+// A model's own output must not mix with the results on stdout.
 globalThis.console = new Console(process.stderr, process.stderr)
 
 const io = processIo()
 
-async function done(task: WorkerTask): Promise<object> {
+async function runTask(task: WorkerTask): Promise<object> {
   if ('load' in task) return loadModel(task.load, io.cwd).then(() => ({}), failureOf)
+  if ('source' in task) return (await import('./worker-source.ts')).loadSource(task.source, io.cwd).catch(failureOf)
   if ('request' in task) return outcomeOf(task, io)
   if ('walks' in task) return (await import('./walks.ts')).walksOf(task, io).catch(failureOf)
   const { judgeAway } = await import('../verify/away.ts')
   return judgeAway(task, io)
 }
 
-parentPort?.on('message', async (task: WorkerTask) => parentPort?.postMessage(await done(task)))
+if (parentPort !== null) parentPort.on('message', async (task: WorkerTask) => parentPort?.postMessage(await runTask(task)))
+else {
+  inlineLess()
+  // Ctrl-C reaches the whole process group, but only the parent decides when this process ends.
+  io.onInterrupt(() => {})
+  process.on('disconnect', () => process.exit())
+  process.on('message', async (task: WorkerTask) => process.send?.(await runTask(task)))
+}

@@ -21,9 +21,10 @@ export function start(
   argv: readonly string[],
   cwd: string,
   onOutput: (text: string, kill: (signal: NodeJS.Signals) => void) => void = () => {},
+  env: Readonly<Record<string, string>> = {},
 ): Promise<Finished> {
   return new Promise((resolve) => {
-    const child = spawn(process.execPath, [binary, ...argv], { cwd, env: { ...process.env, NO_COLOR: '1' } })
+    const child = spawn(process.execPath, [binary, ...argv], { cwd, env: { ...process.env, NO_COLOR: '1', ...env } })
     const texts = { stdout: '', stderr: '' }
     for (const stream of ['stdout', 'stderr'] as const) {
       child[stream].setEncoding('utf8').on('data', (text: string) => {

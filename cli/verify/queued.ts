@@ -15,8 +15,10 @@ import { partsOf } from '../own-modules.ts'
 import { packageBuild } from '../package.ts'
 import { progressBeside } from '../progress.ts'
 import { commandText } from '../reproduce.ts'
+import { openQueue, QueueOutageError } from '../sweep/connection.ts'
 import { editionOf } from '../sweep/edition.ts'
-import { giveOut, type Job, openQueue } from '../sweep/queue.ts'
+import type { Topic } from '../sweep/queue.ts'
+import { type Submission, submit } from '../sweep/submit.ts'
 import type { AskedOfHistory, HistoryOutcome, JudgedHistory } from './away.ts'
 import { loadSpec } from './load-spec.ts'
 import type { VerifyFlags } from './options.ts'
@@ -24,7 +26,7 @@ import { reportDocument, reportFiles, statusOf } from './report.ts'
 import { fileLine } from './verdicts.ts'
 
 /** A history with its content. */
-export interface HistoryJob extends Job {
+export interface HistoryJob {
   readonly parts: readonly PackedFile[]
   readonly flags: AskedOfHistory
   readonly printing: Printing | null
@@ -40,9 +42,9 @@ interface PackedFile {
 /** As much of a history travels, unpacked. */
 const megabytesMax = 32
 
-/** @param spec one of the user's own, whose module a worker must have been started with */
-export function historyQueue(spec: Spec | null): string {
-  return `counterpoint.histories${spec === null ? '' : `-${encodeURIComponent(spec.name)}`}`
+/** @param spec the user's specification, with whose module a worker must have been started; `null` for the bundled ones */
+export function historyTopic(spec: Spec | null): Topic {
+  return { name: `counterpoint.histories${spec === null ? '' : `-${encodeURIComponent(spec.name)}`}`, noun: 'specification' }
 }
 
 export async function verifyQueued(
@@ -54,14 +56,10 @@ export async function verifyQueued(
   const { queue, json = false, out: _, graph: __, html: ___, ...asked } = flags
   const { model = '', ...withoutModel } = asked
   const spec = looksLikeFile(model) ? await loadSpec(model, io.cwd) : null
-  const open = await openQueue(queue)
+  const version = { build: packageBuild(), edition: editionOf(spec === null ? [] : partsOf(resolve(io.cwd, model))) }
+  const connection = await openQueue(queue, io)
   const isOne = histories.length === 1
-  const job = {
-    build: packageBuild(),
-    edition: editionOf(spec === null ? [] : partsOf(resolve(io.cwd, model))),
-    flags: spec === null ? asked : withoutModel,
-    printing: isOne ? printing : null,
-  }
+  const job = { flags: spec === null ? asked : withoutModel, printing: isOne ? printing : null }
 
   const judged: JudgedHistory[] = []
   const errors: string[] = []
@@ -100,14 +98,23 @@ export async function verifyQueued(
       }
   }
   const interruption = interruptible(io, progress)
+  let outage: QueueOutageError | null = null
   try {
-    await giveOut<HistoryOutcome>(open, historyQueue(spec), jobs(), {
+    const submission: Submission<HistoryOutcome> = {
+      topic: historyTopic(spec),
+      version,
+      payloads: jobs(),
       signal: interruption.signal,
       done: (i, outcome) => settle(given[i] as number, outcome),
-      alone: `no worker takes these histories yet; start one: ${commandText('worker', [spec === null ? '--histories' : model], [])} --queue <url>`,
-      io,
-    })
+      noWorkerHint: `no worker takes these histories yet; start one: ${commandText('worker', [spec === null ? '--histories' : model], [])} --queue <url>`,
+    }
+    await submit(connection, submission, io)
+  } catch (error) {
+    if (!(error instanceof QueueOutageError) || settled === 0) throw error
+    outage = error
+    for (const index of histories.keys()) if (outcomes[index] === undefined) settle(index, { failed: error.message })
   } finally {
+    connection.close()
     progress.clear()
     interruption.end()
   }
@@ -115,17 +122,19 @@ export async function verifyQueued(
   const [only] = judged
   if (!isOne) reportFiles(judged, errors, flags, printing, io)
   else if (only !== undefined) reportDocument(only.document, () => only.text ?? fileLine(only.summary, printing, false), flags, io)
-  return statusOf(
+  const status = statusOf(
     judged.map(({ summary }) => summary),
     errors,
   )
+  if (outage !== null && status !== exitStatus.violated) throw outage
+  return status
 }
 
 /** What no worker could judge. */
 function notJudged(file: string, why: string): JudgedHistory {
   const judged = { level: 'consistency', verdict: 'unknown' } as const
   const summary = { file, verdict: judged.verdict, judged, extent: 'not judged', seconds: 0, allSeconds: 0, skippedLines: 0, why }
-  return { summary, document: { file, verdict: judged.verdict, failed: why }, text: null }
+  return { summary, document: { file, verdict: judged.verdict, warnings: [], failed: why }, text: null }
 }
 
 /** @throws HistoryError for a file that cannot be read, or is too large to travel */

@@ -1,0 +1,245 @@
+/** The submitter's side of the queue: adds jobs, polls for their results, and adds lost jobs again. See `queue.ts` for the protocol. */
+import { randomUUID } from 'node:crypto'
+import { setTimeout } from 'node:timers/promises'
+import type { Queue } from 'bullmq'
+import { UserError } from '../../core/errors.ts'
+import { visible } from '../../core/text/text.ts'
+import type { Io } from '../io.ts'
+import { isServerError, OutageMonitor, type QueueConnection, tryCleanup } from './connection.ts'
+import { Channel, describeMismatch, type Failed, type JobData, type Peer, type Topic, type Version } from './queue.ts'
+
+export interface Submission<Outcome> {
+  readonly topic: Topic
+  readonly version: Version
+  /** Read lazily, as room in the queue becomes available. */
+  readonly payloads: Iterable<object>
+  readonly signal: AbortSignal
+  readonly done: (index: number, outcome: Outcome | Failed) => void
+  /** Printed if the topic has no workers. */
+  readonly noWorkerHint: string
+}
+
+/** Limits on the jobs that one submitter has in Redis. The count is in addition to two jobs for each slot of the workers. */
+const pendingJobsMax = 100
+const pendingBytesMax = 2 ** 27
+/** Bytes per round trip, so that a large upload does not delay the renewal of the lease. */
+const batchBytesMax = 2 ** 22
+/** A job fails after the server has lost it this many times. */
+const lossesMax = 5
+const pollMs = { min: 25, max: 500 }
+/** Workers need a moment to reconnect after an outage, or to reload changed files. */
+const noticeDelayMs = 3000
+
+/**
+ * Runs jobs on workers. Returns when all have an outcome or the signal aborts, and cancels the rest.
+ * @throws UserError if the server rejects the jobs, or stays unavailable
+ */
+export async function submit<Outcome>(connection: QueueConnection, submission: Submission<Outcome>, io: Io): Promise<void> {
+  const timeoutSeconds = readTimeout(io)
+  const monitor = new OutageMonitor(connection, timeoutSeconds, io)
+  const submitter = new Submitter(connection, submission, timeoutSeconds, io)
+  const ended = new AbortController()
+  const signal = AbortSignal.any([submission.signal, ended.signal])
+  // A pending command does not settle during an outage, so the loop is abandoned rather than awaited.
+  const aborted = new Promise((resolve) => signal.addEventListener('abort', resolve))
+  try {
+    await Promise.race([submitter.run(monitor, signal), monitor.timedOut, aborted])
+  } finally {
+    ended.abort()
+    monitor.stop()
+    await tryCleanup(submitter.withdraw())
+  }
+}
+
+/** Seconds to wait for an unavailable server, or for a matching worker while there are only others. */
+function readTimeout({ env }: Io): number {
+  const text = env['COUNTERPOINT_QUEUE_TIMEOUT'] || '30'
+  if (/^\d+$/.test(text) && Number(text) >= 2) return Number(text)
+  throw new UserError('bad-option', `COUNTERPOINT_QUEUE_TIMEOUT must be a whole number of seconds, at least 2, not "${text}"`)
+}
+
+interface PendingJob {
+  readonly data: JobData
+  readonly bytes: number
+  losses: number
+  isAdded: boolean
+}
+
+/** A job that is added again needs a new ID, because BullMQ ignores a job whose hash still exists. */
+function jobId({ data, losses }: PendingJob): string {
+  return `${data.submitter}-${data.index}-${losses}`
+}
+
+class Submitter<Outcome> {
+  readonly #id: string = randomUUID()
+  readonly #connection: QueueConnection
+  readonly #submission: Submission<Outcome>
+  readonly #timeoutMs: number
+  readonly #io: Io
+  readonly #channel: Channel
+  readonly #queue: Queue<JobData>
+  readonly #payloads: Iterator<object>
+  readonly #pending: Map<number, PendingJob> = new Map()
+  /** IDs to remove from Redis, of jobs that were lost in part or have become redundant. */
+  readonly #obsolete: Set<string> = new Set()
+  #acknowledged: readonly number[] = []
+  #nextIndex = 0
+  #isExhausted = false
+  #workerSlots = 0
+  /** The present reason why no worker takes the jobs, and when it began. */
+  #unserved: { readonly hasOtherWorkers: boolean; readonly since: number; isReported: boolean } | null = null
+  /** Set when waiting for a matching worker has timed out. */
+  #mismatch: string | null = null
+
+  constructor(connection: QueueConnection, submission: Submission<Outcome>, timeoutSeconds: number, io: Io) {
+    this.#connection = connection
+    this.#submission = submission
+    this.#timeoutMs = 1000 * timeoutSeconds
+    this.#io = io
+    this.#payloads = submission.payloads[Symbol.iterator]()
+    this.#channel = new Channel(connection, submission.topic, submission.version)
+    this.#queue = new connection.bullmq.Queue<JobData>(this.#channel.name, { ...this.#channel.options, skipMetasUpdate: true })
+    // The connection's errors reach the OutageMonitor.
+    this.#queue.on('error', () => {})
+  }
+
+  async run(monitor: OutageMonitor, signal: AbortSignal): Promise<void> {
+    let delayMs = pollMs.min
+    for (let isFirst = true; !signal.aborted; isFirst = false) {
+      this.#readPayloads()
+      if (this.#isExhausted && this.#pending.size === 0) return
+      const outcomes = await this.#exchange(isFirst, signal).catch((error: unknown) => {
+        // At the start, an error is a matter of configuration. Later ones may pass, as during a failover.
+        if (isFirst && isServerError(error)) throw new UserError('bad-option', `--queue: ${this.#connection.explain(error)}`)
+        if (!signal.aborted) monitor.recordFailure(error)
+        return null
+      })
+      if (signal.aborted) return
+      if (outcomes !== null) monitor.recordSuccess()
+      for (const [index, outcome] of outcomes ?? []) this.#settle(index, outcome, signal)
+      if (this.#mismatch !== null) return this.#failRemaining(this.#mismatch, signal)
+      const isBusy = outcomes !== null && (outcomes.size > 0 || [...this.#pending.values()].some(({ isAdded }) => !isAdded))
+      delayMs = isBusy ? pollMs.min : Math.min(1.5 * delayMs, pollMs.max)
+      await setTimeout(delayMs)
+    }
+  }
+
+  /** Removes this submitter's lease, results and waiting jobs. Workers cancel its running jobs when they miss the lease. */
+  async withdraw(): Promise<void> {
+    await this.#channel.leave(this.#id)
+    await this.#removeJobs([...this.#obsolete, ...[...this.#pending.values()].map(jobId)])
+    await this.#channel.expire()
+    await this.#queue.close()
+  }
+
+  /** Reads at most one batch, because producing a payload may take long. */
+  #readPayloads(): void {
+    let [total, unsent] = [0, 0]
+    for (const { bytes, isAdded } of this.#pending.values()) {
+      total += bytes
+      if (!isAdded) unsent += bytes
+    }
+    while (this.#pending.size < pendingJobsMax + 2 * this.#workerSlots && total < pendingBytesMax && unsent < batchBytesMax) {
+      const next = this.#payloads.next()
+      this.#isExhausted = next.done === true
+      if (next.done) return
+      const data = { submitter: this.#id, index: this.#nextIndex++, payload: next.value }
+      const bytes = JSON.stringify(data).length
+      this.#pending.set(data.index, { data, bytes, losses: 0, isAdded: false })
+      total += bytes
+      unsent += bytes
+    }
+  }
+
+  /** One round with the server. Returns the new outcomes by index. */
+  async #exchange(isFirst: boolean, signal: AbortSignal): Promise<ReadonlyMap<number, Outcome | Failed>> {
+    const peers = await this.#channel.announce({ role: 'submitter', id: this.#id, ...this.#submission.version })
+    signal.throwIfAborted()
+    try {
+      await this.#removeJobs([...this.#obsolete])
+      await this.#addJobs()
+    } finally {
+      await this.#channel.expire()
+    }
+    const { results, queued } = await this.#channel.poll(this.#id, this.#acknowledged)
+    signal.throwIfAborted()
+    this.#acknowledged = [...results.keys()]
+    const outcomes = new Map(results as ReadonlyMap<number, Outcome | Failed>)
+    for (const [index, job] of this.#pending) {
+      if (results.has(index)) {
+        // The result may come from an earlier copy, which a worker had already started.
+        if (job.losses > 0) this.#obsolete.add(jobId(job))
+      } else if (job.isAdded && !queued.has(jobId(job))) {
+        this.#obsolete.add(jobId(job))
+        job.isAdded = false
+        if (++job.losses >= lossesMax)
+          outcomes.set(index, { failed: `was lost with the queue ${lossesMax} times; check the server's maxmemory and maxmemory-policy` })
+      }
+    }
+    this.#observeWorkers(peers, isFirst)
+    return outcomes
+  }
+
+  async #addJobs(): Promise<void> {
+    const batch: PendingJob[] = []
+    let bytes = 0
+    for (const job of this.#pending.values())
+      if (!job.isAdded && bytes < batchBytesMax) {
+        batch.push(job)
+        bytes += job.bytes
+      }
+    if (batch.length === 0) return
+    await this.#queue.addBulk(batch.map((job) => ({ name: 'job', data: job.data, opts: { jobId: jobId(job) } })))
+    for (const job of batch) job.isAdded = true
+  }
+
+  /** Jobs that a worker has locked stay. */
+  async #removeJobs(ids: readonly string[]): Promise<void> {
+    await Promise.all(ids.map((id) => this.#queue.remove(id)))
+    for (const id of ids) this.#obsolete.delete(id)
+  }
+
+  /** Reports when no worker can take the jobs, and sets `#mismatch` if only workers of other versions appear within the timeout. */
+  #observeWorkers(peers: readonly Peer[], isFirst: boolean): void {
+    const { version, topic, noWorkerHint } = this.#submission
+    const mismatches = new Set<string>()
+    this.#workerSlots = 0
+    for (const peer of peers) {
+      if (peer.role !== 'worker') continue
+      const mismatch = peer.loadError ?? describeMismatch(peer, version, topic)
+      if (mismatch === null || peer.serving.includes(this.#id)) this.#workerSlots += peer.slots
+      else mismatches.add(`a worker ${mismatch}`)
+    }
+    if (this.#workerSlots > 0) {
+      this.#unserved = null
+      return
+    }
+    const hasOtherWorkers = mismatches.size > 0
+    const now = performance.now()
+    if (this.#unserved?.hasOtherWorkers !== hasOtherWorkers) this.#unserved = { hasOtherWorkers, since: now, isReported: false }
+    const waitedMs = now - this.#unserved.since
+    const reasons = [...mismatches].sort().join('; ')
+    if (hasOtherWorkers && waitedMs >= this.#timeoutMs) this.#mismatch = reasons
+    if (this.#unserved.isReported || (waitedMs < noticeDelayMs && (hasOtherWorkers || !isFirst))) return
+    this.#unserved.isReported = true
+    const notice = hasOtherWorkers
+      ? `no worker matches, waiting up to ${this.#timeoutMs / 1000} s for one: ${visible(reasons)}`
+      : noWorkerHint
+    this.#io.stderr.write(`${notice}\n`)
+  }
+
+  #settle(index: number, outcome: Outcome | Failed, signal: AbortSignal): void {
+    // A job that ran twice has two results.
+    if (!signal.aborted && this.#pending.delete(index)) this.#submission.done(index, outcome)
+  }
+
+  #failRemaining(failed: string, signal: AbortSignal): void {
+    do {
+      for (const [index, job] of this.#pending) {
+        if (job.isAdded) this.#obsolete.add(jobId(job))
+        this.#settle(index, { failed }, signal)
+      }
+      this.#readPayloads()
+    } while (this.#pending.size > 0 && !signal.aborted)
+  }
+}
