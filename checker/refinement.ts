@@ -7,7 +7,6 @@ import { canonicalKey, type Json, plain, sameJson } from '../core/json.ts'
 import { nearest } from '../core/names.ts'
 import { requireOptions } from '../core/options.ts'
 import { kindOf } from './language/actions.ts'
-import { allOf } from './language/collections.ts'
 import type { Model } from './language/model.ts'
 import { type Program, type ProgramOptions, program } from './language/program.ts'
 import type { Judgement } from './language/properties.ts'
@@ -125,7 +124,7 @@ function valueFor(slot: FlatSlot['slot'], value: unknown, name: string): Json {
   const { sends = '', operations = {} } = slot.kind === 'accumulator' ? slot.type : {}
   const put = operations[sends]
   if (put === undefined) return copied(value, name)
-  return allOf(value as Iterable<unknown>).reduce<Json>((all, element) => put(all, copied(element, name)), [])
+  return [...(value as Iterable<unknown>)].reduce<Json>((all, element) => put(all, copied(element, name)), [])
 }
 
 /** What the engine shows of a cell is not the value itself. Its key is its text. */

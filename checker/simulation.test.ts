@@ -262,7 +262,7 @@ describe('what a simulation observes', () => {
   })
 })
 
-describe('identity does not show:', () => {
+describe('object identity:', () => {
   const sharing = defineModel({
     name: 'm',
     about: '',
@@ -302,7 +302,7 @@ describe('identity does not show:', () => {
     expect(of.record(at)['v']).toEqual({ a: { x: 2 }, b: { x: 1 } })
   })
 
-  it('an element of a domain is not identical to the part of the state that it came from, in engine and simulation alike', () => {
+  it('an element of `over` is the part of the state that it came from, in engine and simulation alike', () => {
     const comparing = defineModel({
       name: 'm',
       about: '',
@@ -319,6 +319,7 @@ describe('identity does not show:', () => {
       properties: () => ({}),
     })
     const of = simulation(program(comparing))
-    expect(of.transitions(first(of)).length).toBe(check(comparing).actions['find']?.taken)
+    expect(of.transitions(first(of)).map(({ args }) => args)).toEqual([[{ x: 1 }]])
+    expect(check(comparing)).toMatchObject({ distinct: 2, generated: 3 })
   })
 })

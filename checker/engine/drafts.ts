@@ -7,7 +7,9 @@
  */
 import { UserError } from '../../core/errors.ts'
 import { type Json, plain, type Reveal } from '../../core/json.ts'
-import { nobody, outdated, Place } from './place.ts'
+import { fail, outdatedText } from '../language/call.ts'
+import { View } from '../language/view.ts'
+import { nobody, Place } from './place.ts'
 import type { TermTable } from './terms.ts'
 
 /** Sets the member at a path to a value, given as a term, removes it, or cuts an array to a length. */
@@ -38,9 +40,6 @@ export interface DraftReads {
 
 type Members = Record<string, unknown>
 
-/** Under which a draft tells what is behind it. A map of all drafts would cost more than they do. */
-const behind: unique symbol = Symbol('behind a draft')
-
 export class Drafts {
   readonly reads: DraftReads
   /** By the copies that stand in other copies. */
@@ -65,7 +64,7 @@ export class Drafts {
 
   /** The draft of the value at a place. */
   open(place: Place, value: object): object {
-    return new Part(this, place, value).draft
+    return new Part(this, place, value).proxy
   }
 
   /** A copy to work on of data that belongs to nobody, such as a constant that a model assigns and then changes. */
@@ -105,8 +104,8 @@ export class Drafts {
 
   /** The part of which a value is the draft. */
   partOf(value: unknown): Part | undefined {
-    const part = typeof value === 'object' && value !== null ? (value as { [behind]?: Part })[behind] : undefined
-    if (part?.drafts !== this) return undefined
+    const part = View.of(value)
+    if (!(part instanceof Part) || part.drafts !== this) return undefined
     part.requireCurrent()
     return part
   }
@@ -179,13 +178,11 @@ function rootOf(part: Part): Part | null {
 }
 
 /** A part of the state: where it was when `then` began, and a copy whose members are copied when they are looked at. */
-class Part implements ProxyHandler<Members> {
+class Part extends View {
   readonly drafts: Drafts
   readonly place: Place
   readonly value: object
   readonly copy: Members
-  readonly isArray: boolean
-  readonly draft: object
   /** The part that it is a member of. */
   readonly parent: Part | null
   readonly name: string
@@ -196,57 +193,43 @@ class Part implements ProxyHandler<Members> {
   readonly #run: number
 
   constructor(drafts: Drafts, place: Place, value: object, parent: Part | null = null, name = '') {
+    super(Array.isArray(value))
     this.drafts = drafts
     this.parent = parent
     this.name = name
     this.#run = drafts.run
     this.place = place
     this.value = value
-    this.isArray = Array.isArray(value)
     // Not `slice`, which takes twenty times as long for a frozen array.
     this.copy = (this.isArray ? [...(value as unknown[])] : { ...value }) as Members
-    this.draft = new Proxy(this.copy, this)
     drafts.parts.set(this.copy, this)
   }
 
-  get(_: Members, key: string | symbol): unknown {
-    if (typeof key === 'symbol') return key === behind ? this : Reflect.get(this.copy, key)
+  override isTracedIn(list: View): boolean {
+    return this.parent === list
+  }
+
+  protected read(key: string): unknown {
     const value = this.#member(key)
     if (value === undefined) this.drafts.reads.missing(this.place, key, this.copy)
     return value
   }
 
-  set(_: Members, key: string | symbol, value: unknown): boolean {
-    return this.#assign(String(key), value)
+  protected remove(key: string): void {
+    this.#noteAssigned(key)
+    Reflect.deleteProperty(this.copy, key)
   }
 
-  deleteProperty(_: Members, key: string | symbol): boolean {
-    this.#noteAssigned(String(key))
-    return Reflect.deleteProperty(this.copy, key)
+  protected owns(key: string): boolean {
+    if (this.isArray) this.requireCurrent()
+    else this.#look(key)
+    return Object.hasOwn(this.copy, key)
   }
 
-  has(_: Members, key: string | symbol): boolean {
-    if (typeof key === 'string' && !this.isArray) this.#look(key)
-    return Reflect.has(this.copy, key)
-  }
-
-  ownKeys(): (string | symbol)[] {
+  protected keys(): string[] {
+    this.requireCurrent()
     this.drafts.reads.keys(this.place)
-    return Reflect.ownKeys(this.copy)
-  }
-
-  getOwnPropertyDescriptor(_: Members, key: string | symbol): PropertyDescriptor | undefined {
-    const value = typeof key === 'string' ? this.#member(key) : undefined
-    const own = Reflect.getOwnPropertyDescriptor(this.copy, key)
-    return own === undefined ? undefined : { ...own, value }
-  }
-
-  defineProperty(_: Members, key: string | symbol, descriptor: PropertyDescriptor): boolean {
-    return 'value' in descriptor && this.#assign(String(key), descriptor.value)
-  }
-
-  preventExtensions(): boolean {
-    return false
+    return Object.getOwnPropertyNames(this.copy)
   }
 
   #look(key: string): void {
@@ -256,23 +239,24 @@ class Part implements ProxyHandler<Members> {
 
   #member(key: string): unknown {
     const { copy, drafts } = this
+    this.requireCurrent()
     // Methods and the length of an array are no members; the length is known from the look at the array.
     if (this.isArray && (key === 'length' || !Object.hasOwn(copy, key))) return copy[key]
     this.#look(key)
     const value = copy[key]
     if (typeof value !== 'object' || value === null || !Object.hasOwn(copy, key)) return value
     const known = drafts.parts.get(value)
-    if (known !== undefined) return known.draft
+    if (known !== undefined) return known.proxy
     if (this.assigned.has(key)) return value
     const inner = new Part(drafts, this.place.member(key), value, this, key)
     copy[key] = inner.copy
-    return inner.draft
+    return inner.proxy
   }
 
   /** What was there does not matter: whether a step changes the state is found out when its effect is known. */
-  #assign(key: string, value: unknown): boolean {
+  protected write(key: string, value: unknown): void {
     this.#noteAssigned(key)
-    return Reflect.set(this.copy, key, this.drafts.partOf(value)?.copy ?? value)
+    Reflect.set(this.copy, key, this.drafts.partOf(value)?.copy ?? value)
   }
 
   #noteAssigned(key: string): void {
@@ -286,6 +270,6 @@ class Part implements ProxyHandler<Members> {
   }
 
   requireCurrent(): void {
-    if (this.#run !== this.drafts.run) throw outdated()
+    if (this.#run !== this.drafts.run) fail('impure', outdatedText)
   }
 }

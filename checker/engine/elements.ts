@@ -59,11 +59,14 @@ export function spread(shape: StateShape): SpreadShape {
     slots[at] = { ...(shape.slots[at] as FlatSlot), slot: { ...(slot as AccumulatorSlot<unknown, unknown>), initial: () => rest } }
     sets.set(at, bits)
   }
+  const byElement = (access: SlotAccess): SlotAccess => (sets.size === 0 ? access : new ByElement(access, sets))
   return {
     slots,
     own: shape.slots.length,
     withElements: (symmetry) => withElements(symmetry, shape.slots, sets),
-    build: (access) => shape.build(sets.size === 0 ? access : new ByElement(access, sets)),
+    build: (access) => shape.build(byElement(access)),
+    buildStep: (before, after, isUnchanged) =>
+      shape.buildStep(byElement(before), byElement(after), (slot) => isUnchanged(slot) && (sets.get(slot)?.all ?? []).every((bit) => isUnchanged(bit.slot))),
     gather: (slot, valueOf) => {
       const bits = sets.get(slot)
       return bits === undefined ? valueOf(slot) : members(bits, valueOf(slot), (bit) => valueOf(bit) === true)

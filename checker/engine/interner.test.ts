@@ -44,7 +44,7 @@ it('numbers collections as it would any other lists, and gives them back frozen'
   const element = fc.oneof(fc.nat(12), fc.constantFrom('1', '1,2', null, [], [1], { a: 1, b: 2 }, { b: 2, a: 1 }))
   fc.assert(
     fc.property(fc.array(fc.array(element, { maxLength: 2 }), { minLength: 100, maxLength: 200 }), (lists) => {
-      const [collections, plain] = [new CollectionInterner(), new PlainInterner()]
+      const [collections, plain] = [new CollectionInterner(new PlainInterner()), new PlainInterner()]
       expect(lists.map((list) => collections.idOf(list))).toEqual(lists.map((list) => plain.idOf(list)))
       const values = Array.from({ length: collections.size }, (_, id) => collections.value(id))
       expect(JSON.stringify(values)).toBe(JSON.stringify(plain.values))

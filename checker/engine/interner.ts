@@ -21,9 +21,14 @@ export class PlainInterner extends Interner<Json> {
 
 /** Knows bags, fifos and sets by the numbers of their elements: a text of all that is in one takes longer to make and to look up. */
 export class CollectionInterner {
-  readonly #elements: PlainInterner = new PlainInterner()
+  readonly #elements: PlainInterner
   readonly #ids: Map<string, number> = new Map()
   readonly #values: Json[] = []
+
+  /** @param elements shared by all collections and arguments, so that an element is the same object wherever it appears */
+  constructor(elements: PlainInterner) {
+    this.#elements = elements
+  }
 
   get size(): number {
     return this.#values.length

@@ -29,8 +29,6 @@ export class Machine {
   readonly slots: number
   readonly values: SlotValues
   readonly memo: MemoContext
-  /** The state as the model's functions see it. */
-  readonly view: StateObject
   readonly actions: ActionTable
   readonly successors: Successors
   /** Whether what functions of the model have given is remembered. */
@@ -56,9 +54,13 @@ export class Machine {
       sameBefore: (slot, value, part) => this.values.sameBefore(slot, value, part),
     })
     this.memo = { trie: new Trie(), front: new Trie(), probes, tracker: new Tracker(this.values, probes), checkPurity, runs: 0 }
-    this.view = program.shape.build(this.memo.tracker)
     this.actions = new ActionTable(this, memoize)
     this.successors = new Successors(this, this.actions, memoize, (trie) => this.lookup(trie))
+  }
+
+  /** A new state object for one call of a model function. */
+  get view(): StateObject {
+    return this.program.shape.build(this.memo.tracker)
   }
 
   get memoBytes(): number {

@@ -4,6 +4,7 @@
  */
 import { isUserError, UserError } from '../../core/errors.ts'
 import { blameModel } from '../blame.ts'
+import { type CallHost, callModel } from '../language/call.ts'
 import type { Probes } from './projections.ts'
 import type { Coarse, Tracker } from './tracking.ts'
 import { type Trie, wholeSlots } from './trie.ts'
@@ -41,6 +42,11 @@ export class MemoPolicy {
     return this.#inputs++ < sampledFirst || this.#inputs % sampledLater === 0
   }
 
+  /** Whether the current input is among the first, which are all sampled. */
+  get isEarly(): boolean {
+    return this.#inputs <= sampledFirst
+  }
+
   /** Tells of a miss, and of how many lookups there have been so far. */
   miss(lookups: number): void {
     if (++this.#misses < this.#missesPerReview) return
@@ -73,7 +79,7 @@ export class MemoizedFunction<T> {
   readonly #memo: MemoContext
   readonly #useful: MemoPolicy
   readonly #where: string
-  readonly #run: () => T
+  readonly #host: CallHost<T>
   readonly #same: (a: T, b: T) => boolean
   /** By leaf, as the trie by parts has them, and as the front has them. */
   readonly #results: MemoizedResult<T>[] = []
@@ -84,12 +90,23 @@ export class MemoizedFunction<T> {
   readonly #front: MemoPolicy
   #isWatched = false
 
-  /** `run` may look at the state through the tracker only. */
-  constructor(memo: MemoContext, useful: MemoPolicy, where: string, run: () => T, same: (a: T, b: T) => boolean) {
+  /**
+   * @param run may read the state through the tracker only
+   * @param same whether two results are identical
+   * @param isEquivalent whether two results mean the same in the current state
+   */
+  constructor(
+    memo: MemoContext,
+    useful: MemoPolicy,
+    where: string,
+    run: () => T,
+    same: (a: T, b: T) => boolean,
+    isEquivalent: (a: T, b: T) => boolean = same,
+  ) {
     this.#memo = memo
     this.#useful = useful
     this.#where = where
-    this.#run = run
+    this.#host = { isNative: false, run, rollBack: () => memo.tracker.rollBack(), isSame: isEquivalent }
     this.#same = same
     this.#root = memo.trie.root()
     this.#frontRoot = memo.front.root()
@@ -149,9 +166,11 @@ export class MemoizedFunction<T> {
 
   #observe(state: Int32Array, twice: boolean): T {
     const { tracker } = this.#memo
-    if (twice && !this.#isWatched) {
+    if (twice && (!this.#isWatched || this.#useful.isEarly)) {
       this.#isWatched = true
-      this.#watch(state)
+      const error = this.#watch(state)
+      // In an ordinary run these objects are frozen, and the model may catch the TypeError or, in sloppy mode, not even get one.
+      if (tracker.hasChangedConstant) throw blameModel(error, this.#where)
     }
     for (;;) {
       const known = this.#coarse.size
@@ -184,7 +203,7 @@ export class MemoizedFunction<T> {
   #attempt(state: Int32Array): T {
     this.#memo.tracker.begin(state, this.#useful.on ? this.#coarse : everySlot)
     try {
-      return this.#run()
+      return callModel(this.#host)
     } catch (error) {
       throw blameModel(error, this.#where, () => this.#missing(state))
     }
@@ -199,13 +218,14 @@ export class MemoizedFunction<T> {
     return (all.findLast(({ isNear }) => isNear) ?? all.at(-1))?.text
   }
 
-  /** Runs the function only for the tracker to notice what is missing. */
-  #watch(state: Int32Array): void {
+  /** Runs the function with proxies for arguments and elements too, so that the tracker notices missing members and writes. Returns its error. */
+  #watch(state: Int32Array): unknown {
     this.#memo.tracker.begin(state, everySlot, true)
     try {
-      this.#run()
-    } catch {
-      // What it ends with is told by the run whose result counts.
+      callModel(this.#host)
+      return undefined
+    } catch (error) {
+      return error
     }
   }
 

@@ -1,7 +1,5 @@
 /** Places inside of what slots hold. There is one object for each, so that a look there finds the number of its probe at once. */
 
-import { UserError } from '../../core/errors.ts'
-
 /** The slot of data that is not part of the state: looking at it tells nothing. */
 export const nobody = -1
 
@@ -16,6 +14,10 @@ export class Place {
   peek: number = unknown
   keys: number = unknown
   whole: number = unknown
+  /** By other place, the probe for whether the two have equal values. */
+  equalities: Map<Place, number> | null = null
+  /** In a step property, the same place on the other side of the step. */
+  twin: Place | null = null
   #dotted: string | null = null
   /** How many places the slot has. */
   readonly #count: { places: number }
@@ -41,9 +43,4 @@ export class Place {
     this.#members.set(key, made)
     return made
   }
-}
-
-/** For what a function of a model has kept of another call: it says nothing of the state that this one is about. */
-export function outdated(): UserError {
-  return new UserError('impure', 'uses a part of the state that an earlier call was given; keep what it needs in the state')
 }

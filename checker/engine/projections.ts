@@ -19,6 +19,15 @@ export type ReadPart =
   /** Whether the slot has this value, or is already as changes to parts of it would leave it. */
   | { readonly kind: 'is'; readonly value: number }
   | { readonly kind: 'keeps'; readonly changes: readonly DraftChange[] }
+  | Equality
+
+/** Whether two places have equal values. Unlike other parts it spans two slots, so it is always read together with its mirror image. */
+export interface Equality {
+  readonly kind: 'equals'
+  readonly path: readonly string[]
+  readonly otherSlot: number
+  readonly otherPath: readonly string[]
+}
 
 export interface Query {
   readonly kind: 'query'
@@ -30,7 +39,7 @@ interface Probe {
   readonly slot: number
   readonly part: ReadPart | null
   /** By value id of the slot, a key that is equal for equal parts only. */
-  readonly keyOf: (id: number) => number | string
+  readonly keyOf: (id: number, state: Int32Array) => number | string
   /** `null` where keys are small numbers, and found as quickly as they could be looked up. */
   readonly table: PartTable | null
 }
@@ -152,7 +161,7 @@ export class Probes {
     const known = sheet < 0 ? 0 : (this.#sheets[sheet] as Sheet).get(id, places[3 * probe + 2] as number)
     if (known > 0) return known - 1
     const asked = this.#probes[probe] as Probe
-    return asked.table === null ? (asked.keyOf(id) as number) : this.#find(asked, asked.table, id)
+    return asked.table === null ? (asked.keyOf(id, state) as number) : this.#find(asked, asked.table, id, state)
   }
 
   #add(probe: Probe): number {
@@ -164,15 +173,15 @@ export class Probes {
   }
 
   /** Looks at a value for the first time. Collections may be large, and few of the steps that change one matter to a query. */
-  #find(probe: Probe, table: PartTable, value: number): number {
+  #find(probe: Probe, table: PartTable, value: number, state: Int32Array): number {
     const { slot, part } = probe
-    if (part?.kind !== 'query') return numbered(probe, table, value)
+    if (part?.kind !== 'query') return numbered(probe, table, value, state)
     const { sheet, column } = table
     const alike: number[] = []
     let found = -1
     for (let id = value; found < 0; ) {
       const before = this.#context.sameBefore(slot, id, part)
-      if (before < 0) found = numbered(probe, table, id)
+      if (before < 0) found = numbered(probe, table, id, state)
       else {
         alike.push(id)
         found = sheet.get(before, column) - 1
@@ -184,7 +193,7 @@ export class Probes {
   }
 
   #table(slot: number, { kind }: ReadPart): PartTable | null {
-    if (kind === 'is' || kind === 'keeps') return null
+    if (kind === 'is' || kind === 'keeps' || kind === 'equals') return null
     const sheet = kind === 'query' ? new Sheet(Int32Array, 1) : this.#sheetFor(this.#context.domainOf(slot))
     const column = sheet.addColumn()
     if (column === 0) this.#sheets.push(sheet)
@@ -204,11 +213,11 @@ export class Probes {
       const patch = new TermPatch(terms, part.changes)
       return (id) => Number(patch.keeps(termOf(slot, id)))
     }
+    if (part.kind === 'equals') return this.#equality(slot, part)
     const { kind } = part
-    const path = part.path.map((name) => terms.key(name))
+    const termAt = this.#termAt(slot, part.path)
     return (id) => {
-      let term = termOf(slot, id)
-      for (const key of path) term = terms.member(term, key)
+      const term = termAt(id)
       if (kind === 'whole') return term
       if (term <= 0) return kind === 'peek' ? term : noTerm
       // Lists are known by their lengths, in odd numbers.
@@ -216,11 +225,30 @@ export class Probes {
       return kind === 'peek' ? 2 : 2 * terms.names(term)
     }
   }
+
+  #equality(slot: number, { path, otherSlot, otherPath }: Equality): Probe['keyOf'] {
+    const { domainOf } = this.#context
+    // Only cells have terms, but the slots of any family share their value ids.
+    if (path.length + otherPath.length === 0 && domainOf(slot) === domainOf(otherSlot)) return (id, state) => Number(id === state[otherSlot])
+    const [one, other] = [this.#termAt(slot, path), this.#termAt(otherSlot, otherPath)]
+    return (id, state) => Number(one(id) === other(state[otherSlot] as number))
+  }
+
+  /** Returns a function from a value id of a cell to the term at a path inside that value. */
+  #termAt(slot: number, names: readonly string[]): (id: number) => number {
+    const { terms, termOf } = this.#context
+    const path = names.map((name) => terms.key(name))
+    return (id) => {
+      let term = termOf(slot, id)
+      for (const key of path) term = terms.member(term, key)
+      return term
+    }
+  }
 }
 
 /** The id of what a part holds in a value of its slot. */
-function numbered({ keyOf }: Probe, { sheet, column, idOf }: PartTable, value: number): number {
-  const key = keyOf(value)
+function numbered({ keyOf }: Probe, { sheet, column, idOf }: PartTable, value: number, state: Int32Array): number {
+  const key = keyOf(value, state)
   const id = idOf.get(key) ?? idOf.size
   if (id === idOf.size) idOf.set(key, id)
   sheet.set(value, column, id + 1)

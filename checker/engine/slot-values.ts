@@ -24,9 +24,9 @@ interface KnownOperation extends EngineOperation {
 
 type FamilyValues = CollectionInterner | PlainInterner | TermInterner
 
-function valuesFor(kind: AccumulatorKind | null, terms: TermTable): FamilyValues {
+function valuesFor(kind: AccumulatorKind | null, terms: TermTable, elements: PlainInterner): FamilyValues {
   if (kind === null) return new TermInterner(terms)
-  return isCollection(kind) ? new CollectionInterner() : new PlainInterner()
+  return isCollection(kind) ? new CollectionInterner(elements) : new PlainInterner()
 }
 
 export class SlotValues implements TrackedValues {
@@ -60,7 +60,7 @@ export class SlotValues implements TrackedValues {
       const slot = slots.find((candidate) => candidate.family === family)?.slot
       return slot?.kind === 'accumulator' ? slot.type : null
     })
-    this.#values = this.#kinds.map((kind) => valuesFor(kind, this.terms))
+    this.#values = this.#kinds.map((kind) => valuesFor(kind, this.terms, this.#arguments))
   }
 
   get bytes(): number {
@@ -177,7 +177,11 @@ export class SlotValues implements TrackedValues {
     const origin = this.#origins[this.familyOf[slot] as number]?.[value]
     if (origin === undefined) return -1
     const [operation, before] = origin
-    return affects(this.operationAt(operation), query, (argument) => this.argumentValue(argument)) ? -1 : before
+    return this.affects(operation, query) ? -1 : before
+  }
+
+  affects(operation: number, query: Query): boolean {
+    return affects(this.operationAt(operation), query, (argument) => this.argumentValue(argument))
   }
 
   #of(slot: number): FamilyValues {

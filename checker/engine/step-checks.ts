@@ -78,18 +78,23 @@ export class StepChecks {
         const seen: number[] = []
         const result = check.judgement.call(this.#pair, seen)
         // What a step leaves as it was is the same before and after.
-        for (const probe of seen) reads.push(this.#ofState(slot, probe, check))
+        for (const probe of seen) {
+          const read = this.#ofState(slot, probe, check)
+          if (read !== null) reads.push(read)
+        }
         if (result !== true) failed.push({ property, message: `${name}: ${wrongText(result, sentence)}` })
       }
     }
     return failed.length === 0 ? -1 : this.#numberOf(failed)
   }
 
-  #ofState(slot: number, probe: number, { probes, alike }: StepCheck): number {
+  #ofState(slot: number, probe: number, { probes, alike }: StepCheck): number | null {
     const known = alike.get(slot, probe)
     if (known >= 0) return known
     const { part } = probes.partOf(probe)
-    const found = part === null ? slot : this.#probes.of(slot, part)
+    // The check runs only if the slot changes, and the caller has recorded what that depends on.
+    if (part?.kind === 'equals' && part.path.length + part.otherPath.length === 0) return null
+    const found = part === null ? slot : this.#probes.of(slot, part.kind === 'equals' ? { kind: 'whole', path: part.path } : part)
     alike.set(slot, probe, found)
     return found
   }
@@ -122,11 +127,12 @@ function stepCheck(
     operation: impossible,
     apply: impossible,
     changed: impossible,
+    affects: impossible,
     argument: impossible,
     answer: impossible,
   }
   const probes = new Probes({ slots: 2, domainOf: () => 0, termOf: (_, id) => known.termOf(member, id), sameBefore: () => -1, ...values })
-  const tracker = new Tracker(values, probes, memo.tracker.missing)
+  const tracker = new Tracker(values, probes, memo.tracker.missing, after)
   const own: MemoContext = { trie: new Trie(), front: new Trie(), probes, tracker, checkPurity: memo.checkPurity, runs: 0 }
   const run = (): Judgement => {
     memo.runs++

@@ -3,6 +3,7 @@
  * once for all steps that agree on what it looks at.
  */
 import { invariant } from '../../core/invariant.ts'
+import { sameJson } from '../../core/json.ts'
 import type { Program } from '../language/program.ts'
 import { type Judgement, requireJudgement, type StepProperty, wrongText } from '../language/properties.ts'
 import type { SlotAccess } from '../language/slots.ts'
@@ -40,6 +41,7 @@ export class WholeSteps {
       operation: impossible,
       apply: impossible,
       changed: impossible,
+      affects: impossible,
       argument: (value) => values.argument(value),
       answer: (slot, query, argument, value) => values.answer(slot % count, query, argument, value),
     }
@@ -50,14 +52,13 @@ export class WholeSteps {
       sameBefore: (slot, value, part) => values.sameBefore(slot % count, value, part),
       ...seen,
     })
-    const tracker = new Tracker(seen, this.#probes, memo.tracker.missing)
+    const tracker = new Tracker(seen, this.#probes, memo.tracker.missing, count)
     const own: MemoContext = { trie: new Trie(), front: new Trie(), probes: this.#probes, tracker, checkPurity: memo.checkPurity, runs: 0 }
-    const before = program.shape.build(tracker)
-    const after = program.shape.build(shifted(tracker, count))
+    const later = shifted(tracker, count)
     this.#judging = (what, check) => {
       const run = (): Judgement => {
         memo.runs++
-        return requireJudgement(check(before, after), 'step')
+        return requireJudgement(check(...program.shape.buildStep(tracker, later, tracker.isUnchanged)), 'step')
       }
       return new MemoizedFunction(own, new MemoPolicy(true), `${what} of model ${program.model.name}`, run, Object.is)
     }
@@ -95,8 +96,15 @@ export class WholeSteps {
       const result = judgement.call(this.#pair, seen)
       return result === true ? [] : [{ property, message: wrongText(result, sentence) }]
     })
-    for (const slot of this.#probes.slotsOf(seen)) reads.push(slot % this.#slots)
+    for (const slot of this.#probes.slotsOf(seen.filter((probe) => !this.#isAlwaysEqual(probe)))) reads.push(slot % this.#slots)
     return failed
+  }
+
+  /** Whether a probe compares a place with itself in a slot that the step leaves unchanged. The answer then does not depend on the slot's value. */
+  #isAlwaysEqual(probe: number): boolean {
+    const { slot, part } = this.#probes.partOf(probe)
+    if (part?.kind !== 'equals' || Math.abs(slot - part.otherSlot) !== this.#slots) return false
+    return this.#pair[slot] === this.#pair[part.otherSlot] && sameJson(part.path, part.otherPath)
   }
 }
 

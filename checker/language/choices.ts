@@ -2,7 +2,11 @@
  * Several outcomes of one effect: `choose` picks an element, and the checker tries each. What was picked so far is given to the effect when it
  * runs; where it asks for more, it is stopped, and runs again with each element that it could have picked.
  */
-import { UserError } from '../../core/errors.ts'
+import { canonicalKey, type Reveal, revealed } from '../../core/json.ts'
+import { ambiguityText, sortKeys } from './arguments.ts'
+import { calls, errorWithCallers, fail, pickAmongEqual } from './call.ts'
+import { membersOf } from './collection-views.ts'
+import { domainOf } from './collections.ts'
 
 interface Run {
   /** The arguments of the step, of which the last were picked. */
@@ -11,6 +15,7 @@ interface Run {
   next: number
   /** What it could pick next. */
   offered: readonly unknown[] | null
+  readonly reveal: Reveal | undefined
 }
 
 /** More than anybody means: a loop that never ends picks for ever. */
@@ -30,12 +35,27 @@ const running = shared[key]
  */
 export function choose<const T>(from: Iterable<T>): T {
   const { run } = running
-  if (run === null) throw new UserError('bad-operation', 'choose(...) picks an outcome of a step, and works in `then` only')
-  if (run.offered === null && run.next < run.args.length) return run.args[run.next++] as T
+  if (run === null) return fail('bad-operation', 'choose(...) picks an outcome of a step, and works in `then` only')
+  if (run.offered === null && run.next < run.args.length) return findChosen(from, run.args[run.next++], run.reveal) as T
   if (run.args.length >= choicesMax)
-    throw new UserError('bad-model', `one step chooses more than ${choicesMax} times; end the loop, or make several steps of it`)
-  run.offered ??= [...from]
+    fail('bad-model', `one step chooses more than ${choicesMax} times; end the loop, or make several steps of it`)
+  run.offered ??= elementsOf(from)
+  if (calls.current !== null) calls.current.isAborted = true
   throw stopped
+}
+
+function elementsOf(from: Iterable<unknown>): readonly unknown[] {
+  return domainOf(from) === undefined ? [...from].map((element) => sortKeys(element)) : membersOf(from)
+}
+
+/** Returns the element of `from` that has the chosen value, so that the effect gets the object itself and not a copy. */
+function findChosen(from: Iterable<unknown>, chosen: unknown, reveal: Reveal | undefined): unknown {
+  if (typeof chosen !== 'object' || chosen === null) return chosen
+  const key = canonicalKey(chosen)
+  const equal = [...new Set(elementsOf(from))].filter((element) => canonicalKey(revealed(element, 'choose(...)', reveal)) === key)
+  if (equal.length < 2) return equal[0] ?? chosen
+  const ambiguity = errorWithCallers('bad-model', ambiguityText('choose(...)', 'choose(s.list.keys())'))
+  return pickAmongEqual(equal, () => ambiguity)
 }
 
 /** Ends an effect that cannot go on before something is picked for it. */
@@ -45,9 +65,9 @@ const stopped = new Error('choose(...) stops `then` to try each element; let thi
  * Runs an effect for which the arguments from the one numbered `first` on were picked.
  * @returns what it could pick next; `null`: it came to its end
  */
-export function withChoices(args: readonly unknown[], first: number, effect: () => void): readonly unknown[] | null {
+export function withChoices(args: readonly unknown[], first: number, effect: () => void, reveal?: Reveal): readonly unknown[] | null {
   const outer = running.run
-  const run: Run = { args, next: first, offered: null }
+  const run: Run = { args, next: first, offered: null, reveal }
   running.run = run
   try {
     effect()

@@ -1,6 +1,7 @@
 /** Constants of a model: declared with a default and a range, overridden by callers, validated in one place. */
 import { UserError } from '../../core/errors.ts'
 import { suggest } from '../../core/names.ts'
+import { fail } from './call.ts'
 
 interface NumberConstant {
   readonly default: number
@@ -80,7 +81,7 @@ export function guardedConstants(model: string, values: Readonly<Record<string, 
     get(target, name) {
       // JSON.stringify asks for toJSON.
       if (typeof name === 'symbol' || name === 'toJSON' || Object.hasOwn(target, name)) return Reflect.get(target, name)
-      throw new UserError(
+      return fail(
         'unknown-constant',
         `model ${model}: its code reads the unknown constant "${name}"${suggest(name, Object.keys(target))}`,
       )

@@ -69,7 +69,7 @@ describe('a name that does not exist is refused, with the nearest one, where it 
       'action serve of model queue: unknown slot "serves"; did you mean "served"?',
     ],
     ['the size of a fifo', property((s) => !(s.waiting.size > 2)), 'unknown slot member "size"; expected one of front, length, '],
-    ['the length of a bag', property((s) => !(s.seen[0].length > 2)), 'unknown slot member "length"; expected one of size, '],
+    ['a member of a bag', property((s) => !(s.seen[0].sise > 2)), 'unknown slot member "sise"; did you mean "size"?'],
     ['a member of a family, of the family', property((s) => !(s.seen.size > 2)), 'did you mean seen[i].size?'],
     ['a member of a network', property((s) => !(s.net.sice > 2)), 'did you mean "size"?'],
     [

@@ -73,7 +73,7 @@ describe('a bag', () => {
         let naive = [...initial]
         const expected = [naive, ...operations.map(([name, x]) => (naive = name === 'add' ? [...naive, x] : without(naive, x)))]
         const show = (all: readonly Json[]): string =>
-          `${all.length} ${all.some(same(question))} ${all.filter(same(question)).length} ${sorted(distinct(all))}`
+          `${all.length} ${all.some(same(question))} ${all.filter(same(question)).length} ${sorted(all)}`
         expect(told(model)).toEqual([...expected, naive].map(show))
       }),
       { numRuns: effort(100) },

@@ -3,23 +3,19 @@
  * property. Accumulators (bag, fifo, set, monitors) change only by named pure operations, which the engine applies
  * without reading the slot: sending a message does not depend on what else is in flight.
  */
-import { UserError } from '../../core/errors.ts'
 import type { Json } from '../../core/json.ts'
+import { fail } from './call.ts'
+import { bagHandle, fifoHandle, setHandle } from './collection-views.ts'
 import {
   type AccumulatorKind,
-  bagHandle,
   bagKind,
   type Elements,
   elementsOf,
-  fifoHandle,
   fifoKind,
-  inboxHandle,
   inboxKind,
-  knownSetHandle,
   knownSetKind,
   type SlotAccess,
   setAdd,
-  setHandle,
   setKind,
   sorted,
 } from './collections.ts'
@@ -165,17 +161,20 @@ export interface FifoView<T> extends Iterable<T> {
   readonly front: Iterable<T>
 }
 export interface FifoDraft<T> extends FifoView<T> {
-  push(element: T): void
-  /** Takes the element at the front away, without reading it. */
-  shift(): void
+  /** Returns the new length. */
+  push(...elements: T[]): number
+  /** Removes and returns the element at the front. The fifo must not be empty. */
+  shift(): T
 }
 export interface SetView<T> extends Iterable<T>, Searchable<T> {
   readonly size: number
   has(element: T): boolean
 }
 export interface SetDraft<T> extends SetView<T> {
-  add(element: T): void
-  delete(element: T): void
+  add(element: T): this
+  /** Returns whether the element was in the set. */
+  delete(element: T): boolean
+  clear(): void
 }
 
 export interface AnyOf<T> {
@@ -230,17 +229,12 @@ export interface KnownSet<T> extends SetDraft<T> {
 }
 export function setAmong<T>(initial: Iterable<T>, among: Iterable<T>): AccumulatorSlot<KnownSet<T>, KnownSet<T>> {
   const known = elementsOf(among)
-  return { kind: 'accumulator', type: knownSetKind(known), initial: () => elementsOfSet(initial), handle: knownSetHandle, among: known }
-}
-
-export interface InboxDraft<T> extends SetDraft<T> {
-  /** Takes nothing away: the element may come again. */
-  deliver(element: T): void
+  return { kind: 'accumulator', type: knownSetKind(known), initial: () => elementsOfSet(initial), handle: setHandle, among: known }
 }
 
 /** Sets of messages that stay when they are delivered. */
-export function inboxes<T>(count: number, initial: Contents<T>): FamilySlot<FamilyView<SetView<T>>, FamilyDraft<InboxDraft<T>>> {
-  return family(count, (index) => accumulator(inboxKind, () => elementsOfSet(contentsOf(initial, index)), inboxHandle))
+export function inboxes<T>(count: number, initial: Contents<T>): FamilySlot<FamilyView<SetView<T>>, FamilyDraft<SetDraft<T>>> {
+  return family(count, (index) => accumulator(inboxKind, () => elementsOfSet(contentsOf(initial, index)), setHandle))
 }
 
 /** A slot of one's own accumulator kind: `handle` builds what models see, on top of the kind's operations and queries. */
@@ -263,14 +257,14 @@ export function composite<View, Draft>(
 export function ids(count: number, first: number = 0): Id[] {
   // Of a misspelt name: no slot and no action would come of it.
   for (const given of [count, first])
-    if (given === undefined || Number.isNaN(Number(given))) throw new UserError('bad-model', `a number of slots or ids is ${given}`)
+    if (given === undefined || Number.isNaN(Number(given))) fail('bad-model', `a number of slots or ids is ${given}`)
   return Array.from({ length: count }, (_, index) => (Number(first) + index) as Id)
 }
 
 /** A number that was computed, as an id: `id(to - servers)` is the place of a client that is numbered after the servers. */
 export function id(number: number): Id {
   if (Number.isInteger(number) && number >= 0) return number as Id
-  throw new UserError('bad-model', `id(${number}): an id is a whole number of at least 0`)
+  return fail('bad-model', `id(${number}): an id is a whole number of at least 0`)
 }
 
 function isAnyOf<T>(value: T | AnyOf<T>): value is AnyOf<T> {

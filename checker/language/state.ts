@@ -1,5 +1,6 @@
 /** The state object that a model's functions receive, with its types. */
 import type { AccumulatorSlot, CellSlot, CompositeSlot, FamilySlot, Slot, SlotAccess } from './slots.ts'
+import { type SlotNode, StateObjects } from './state-view.ts'
 
 export type Layout = Readonly<Record<string, Slot<unknown, unknown>>>
 
@@ -25,63 +26,43 @@ export interface FlatSlot {
   readonly slot: CellSlot<unknown> | AccumulatorSlot<unknown, unknown>
 }
 
-type Shape = {
-  readonly slot: Slot<unknown, unknown>
-  readonly at: number
-  readonly members: readonly Shape[]
-  readonly parts: ReadonlyMap<string, Shape>
-}
-
 /** A layout, flattened into numbered slots, and the way back from a `SlotAccess` to the object that models see. */
 export interface StateShape {
   readonly slots: readonly FlatSlot[]
+  /** Creates the state object for one call of a model function. */
   build(access: SlotAccess): StateObject
+  /** Creates the states before and after a step. They share the objects of families and collections whose slots are all unchanged. */
+  buildStep(before: SlotAccess, after: SlotAccess, isUnchanged: (slot: number) => boolean): readonly [StateObject, StateObject]
 }
 
-export function stateShape(layout: Layout): StateShape {
+/** @param isOptional whether a slot that is missing here exists with other constants or bugs */
+export function stateShape(layout: Layout, isOptional: (name: string) => boolean): StateShape {
   const slots: FlatSlot[] = []
-  const add = (name: string, family: string, index: number | null, slot: Slot<unknown, unknown>): Shape => {
-    if (slot.kind === 'family') {
-      const members = (slot as FamilySlot<unknown, unknown>).members.map((member, i) => add(`${name}[${i}]`, name, i, member))
-      return { slot, at: -1, members, parts: new Map() }
+  let nodes = 0
+  const add = (name: string, family: string, index: number | null, slot: Slot<unknown, unknown>): SlotNode => {
+    const from = slots.length
+    const members = slot.kind === 'family' ? (slot as FamilySlot<unknown, unknown>).members : []
+    const parts = slot.kind === 'composite' ? Object.entries((slot as CompositeSlot<unknown, unknown>).parts) : []
+    if (slot.kind === 'cell' || slot.kind === 'accumulator') slots.push({ name, family, index, slot: slot as FlatSlot['slot'] })
+    return {
+      name,
+      slot,
+      id: nodes++,
+      from,
+      members: members.map((member, i) => add(`${name}[${i}]`, name, i, member)),
+      parts: new Map(parts.map(([part, inner]) => [part, add(`${name}.${part}`, `${name}.${part}`, null, inner)])),
+      to: slots.length,
     }
-    if (slot.kind === 'composite') {
-      const parts = Object.entries((slot as CompositeSlot<unknown, unknown>).parts)
-      return {
-        slot,
-        at: -1,
-        members: [],
-        parts: new Map(parts.map(([part, inner]) => [part, add(`${name}.${part}`, `${name}.${part}`, null, inner)])),
-      }
-    }
-    slots.push({ name, family, index, slot: slot as FlatSlot['slot'] })
-    return { slot, at: slots.length - 1, members: [], parts: new Map() }
   }
   const root = new Map(Object.entries(layout).map(([name, slot]) => [name, add(name, name, null, slot)]))
-  return { slots, build: (access) => record(root, access) }
-}
-
-function record(shapes: ReadonlyMap<string, Shape>, access: SlotAccess): StateObject {
-  const state: StateObject = {}
-  for (const [name, shape] of shapes) define(state, name, shape, access)
-  return Object.preventExtensions(state)
-}
-
-function define(target: object, name: string | number, shape: Shape, access: SlotAccess): void {
-  if (shape.slot.kind === 'cell') {
-    const { at } = shape
-    Object.defineProperty(target, name, { get: () => access.get(at), set: (value) => access.set(at, value), enumerable: true })
-    return
+  return {
+    slots,
+    build: (access) => new StateObjects(access).record(root, isOptional),
+    buildStep: (before, after, isUnchanged) => {
+      const [one, other] = [new StateObjects(before), new StateObjects(after)]
+      one.twin = { objects: other, isUnchanged }
+      other.twin = { objects: one, isUnchanged }
+      return [one.record(root, isOptional), other.record(root, isOptional)]
+    },
   }
-  Object.defineProperty(target, name, { value: build(shape, access), enumerable: true })
-}
-
-function build(shape: Shape, access: SlotAccess): unknown {
-  if (shape.slot.kind === 'accumulator') return (shape.slot as AccumulatorSlot<unknown, unknown>).handle(access, shape.at)
-  if (shape.slot.kind === 'composite') return (shape.slot as CompositeSlot<unknown, unknown>).view(record(shape.parts, access))
-  // Inherits every, some, map ... which work on any object with a length and indexes.
-  const family = Object.create(Array.prototype) as object
-  Object.defineProperty(family, 'length', { value: shape.members.length })
-  for (const [i, member] of shape.members.entries()) define(family, i, member, access)
-  return Object.preventExtensions(family)
 }

@@ -3,7 +3,6 @@
  * every distinct state, however much the engine remembers. They are keyed as the reference explorer keys its states.
  */
 import { canonicalKey, type Json } from '../../core/json.ts'
-import { allOf } from '../language/collections.ts'
 import type { Model } from '../language/model.ts'
 import { propertyBuilder } from '../language/properties.ts'
 import type { CompositeSlot, FamilySlot, Slot } from '../language/slots.ts'
@@ -33,7 +32,7 @@ function slotValues(slot: Slot<unknown, unknown>, view: unknown): Json[] {
     case 'cell':
       return [JSON.parse(JSON.stringify(view)) as Json]
     case 'accumulator':
-      return [allOf(view as Iterable<Json>) as Json]
+      return [[...(view as Iterable<Json>)] as Json]
     case 'family':
       return (slot as FamilySlot<unknown, unknown>).members.flatMap((member, i) => slotValues(member, (view as readonly unknown[])[i]))
     case 'composite':

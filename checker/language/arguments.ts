@@ -1,0 +1,103 @@
+/**
+ * The identity of arguments. A step is identified by the values of its arguments, but the functions of an action must receive the very objects that
+ * `each`, `over` or `choose` listed: a constant stays that constant, and a part of a cell stays that part.
+ */
+import { isInOrder, isPlainContainer } from '../../core/canonical-key.ts'
+import { UserError } from '../../core/errors.ts'
+import { type Json, plain, type Reveal } from '../../core/json.ts'
+import { errorWithCallers, pickAmongEqual } from './call.ts'
+import { View } from './view.ts'
+
+/** A position inside the value of a cell. */
+export interface CellPath {
+  readonly slot: number
+  readonly path: readonly string[]
+}
+
+/** Rebuilds an element of `over` in a later call on the same state. */
+export interface Binding {
+  /** Equal if the element has the same parts of cells in the same positions; empty if it has none. */
+  readonly key: string
+  resolve(cell: (slot: number) => unknown): unknown
+}
+
+/** @param locate returns the position of an object that is a part of a cell, and `undefined` for any other */
+export function bindArgument(element: unknown, locate: (value: object) => CellPath | undefined, reveal: Reveal): Binding {
+  const place = typeof element === 'object' && element !== null ? locate(element) : undefined
+  if (place !== undefined) {
+    const { slot, path } = place
+    return {
+      key: `${slot}${JSON.stringify(path)}`,
+      resolve: (cell) => path.reduce((value, name) => (value as Record<string, unknown>)[name], cell(slot)),
+    }
+  }
+  if (!containsPart(element, locate)) {
+    const constant = staticArgument(element, 'an argument', reveal)
+    return { key: '', resolve: () => constant }
+  }
+  const members = Object.entries(element as object).map(([name, member]) => [name, bindArgument(member, locate, reveal)] as const)
+  const isList = Array.isArray(element)
+  return {
+    key: `(${members.map(([, { key }]) => key).join()})`,
+    resolve: (cell) => {
+      const entries = members.map(([name, member]) => [name, member.resolve(cell)] as const)
+      return Object.freeze(isList ? entries.map(([, member]) => member) : Object.fromEntries(entries))
+    },
+  }
+}
+
+/** `value` must not contain itself. */
+export function containsPart(value: unknown, locate: (value: object) => CellPath | undefined): boolean {
+  if (typeof value !== 'object' || value === null) return false
+  return locate(value) !== undefined || Object.values(value).some((member) => containsPart(member, locate))
+}
+
+/** Deeper values may be circular, which `plain` reports. */
+const sortedDepthMax = 8
+
+/** Sorts the keys of an argument in place. `plain` then freezes the object itself instead of a sorted copy, which would have another identity. */
+export function sortKeys<T>(value: T, depth: number = 0): T {
+  if (typeof value !== 'object' || value === null || depth > sortedDepthMax) return value
+  if (View.of(value) !== undefined || !Object.isExtensible(value) || !isPlainContainer(value)) return value
+  const record = value as Record<string, unknown>
+  const names = Object.keys(record)
+  for (const name of names) sortKeys(record[name], depth + 1)
+  if (Array.isArray(value) || isInOrder(names)) return value
+  for (const name of names.sort()) {
+    const descriptor = Object.getOwnPropertyDescriptor(record, name) as PropertyDescriptor
+    if (Reflect.deleteProperty(record, name)) Object.defineProperty(record, name, descriptor)
+  }
+  return value
+}
+
+/** Validates and freezes an argument that contains no part of a cell, keeping its identity. */
+export function staticArgument(value: unknown, path: string, reveal?: Reveal): Json {
+  const copy = plain(sortKeys(value), path, reveal)
+  // The keys of a frozen constant cannot be sorted.
+  return copy !== value && isDeeplyFrozen(value) && value !== 0 ? (value as Json) : copy
+}
+
+function isDeeplyFrozen(value: unknown): boolean {
+  return typeof value !== 'object' || value === null || (View.of(value) === undefined && Object.isFrozen(value) && Object.values(value).every(isDeeplyFrozen))
+}
+
+/** By the `over` function of an action, an error whose stack shows where the action is defined. */
+const definitions = new WeakMap<object, Error>()
+
+export function recordDefinition(over: object): void {
+  definitions.set(over, errorWithCallers('bad-model', ''))
+}
+
+/** Returns the argument for the current call. `bindings` has one entry for each of the equal elements that `over` listed. */
+export function resolveArgument(bindings: readonly Binding[], cell: (slot: number) => unknown, over: object): unknown {
+  const ambiguity = (): UserError => {
+    const error = new UserError('bad-model', ambiguityText('`over`', 'over: (s) => s.list.keys()'))
+    error.stack = definitions.get(over)?.stack ?? ''
+    return error
+  }
+  return pickAmongEqual(bindings, ambiguity).resolve(cell)
+}
+
+export function ambiguityText(source: string, example: string): string {
+  return `${source} lists equal objects, which count as one argument, but the result depends on which of them is taken; list their indexes instead, as in ${example}`
+}

@@ -1,0 +1,147 @@
+/**
+ * One call of a model function: a guard, an effect, a property and so on. The engine and the interpreter both make every call through `callModel`,
+ * which enforces the rule of docs/models.md: the function returns what it would return on plain data, or the check stops with an error.
+ *
+ * - An error that is raised with `fail` ends the call even if the model catches it.
+ * - A call that needs something a proxy cannot provide is aborted and repeated with native objects (`requireNative`).
+ * - If an argument stands for several equal objects, the call is repeated with each of them, and the results must agree (`pickAmongEqual`).
+ */
+import { type ErrorCode, UserError } from '../../core/errors.ts'
+
+export interface ModelCall {
+  /** Whether sets are native `Set` objects, which cost a read of the whole slot, instead of lazy proxies. */
+  isNative: boolean
+  needsNative: boolean
+  /** Set once control flow of ours has interrupted the function. If the model catches that and continues, its later errors do not count. */
+  isAborted: boolean
+  /** The first error that was thrown into the function. */
+  failure: { readonly error: unknown } | null
+  /** One entry for each `pickAmongEqual` with several candidates, in call order. */
+  readonly picks: Pick[]
+  nextPick: number
+  /** The element that `fifo.shift()` returned last. An effect may return it, whatever its fields are called. */
+  shifted: unknown
+}
+
+interface Pick {
+  index: number
+  readonly count: number
+  readonly ambiguity: () => UserError
+}
+
+export interface CallHost<T> {
+  /** Whether the first attempt already uses native sets. */
+  readonly isNative: boolean
+  run(): T
+  /** Discards the writes of the previous attempt. Its reads still count. */
+  rollBack(): void
+  /** Whether two results of `run` mean the same. */
+  isSame(one: T, other: T): boolean
+}
+
+interface Calls {
+  current: ModelCall | null
+  /** Increases whenever the contents of a slot may have changed; views cache query results until then. */
+  version: number
+}
+
+// Symbol.for: a user's model file may load a second copy of this module.
+const key: unique symbol = Symbol.for('counterpoint.calls') as never
+const shared = globalThis as { [key]?: Calls }
+shared[key] ??= { current: null, version: 0 }
+export const calls: Calls = shared[key]
+
+export function callModel<T>(host: CallHost<T>): T {
+  const outer = calls.current
+  const call: ModelCall = {
+    isNative: host.isNative,
+    needsNative: false,
+    isAborted: false,
+    failure: null,
+    picks: [],
+    nextPick: 0,
+    shifted: undefined,
+  }
+  calls.current = call
+  try {
+    const result = attempt(call, host)
+    for (let pick = advance(call.picks); pick !== undefined; pick = advance(call.picks)) {
+      host.rollBack()
+      if (!host.isSame(result, attempt(call, host))) throw pick.ambiguity()
+    }
+    return result
+  } finally {
+    calls.current = outer
+  }
+}
+
+function attempt<T>(call: ModelCall, host: CallHost<T>): T {
+  for (;;) {
+    calls.version++
+    call.isAborted = false
+    call.nextPick = 0
+    let result: T | undefined
+    try {
+      result = host.run()
+    } catch (error) {
+      if (!call.needsNative) call.failure ??= { error }
+    }
+    if (call.failure !== null) throw call.failure.error
+    if (!call.needsNative) return result as T
+    call.needsNative = false
+    call.isNative = true
+    host.rollBack()
+  }
+}
+
+/** Moves to the next combination of picks, like an odometer. Returns the pick that changed, or `undefined` after the last combination. */
+function advance(picks: Pick[]): Pick | undefined {
+  while (picks.length > 0) {
+    const last = picks.at(-1) as Pick
+    if (++last.index < last.count) return last
+    picks.pop()
+  }
+  return undefined
+}
+
+/** Returns one of several distinct objects with equal values. `callModel` tries each, and throws `ambiguity` if the result depends on it. */
+export function pickAmongEqual<T>(candidates: readonly T[], ambiguity: () => UserError): T {
+  const call = calls.current
+  if (candidates.length === 1 || call === null) return candidates[0] as T
+  call.picks[call.nextPick] ??= { index: 0, count: candidates.length, ambiguity }
+  return candidates[(call.picks[call.nextPick++] as Pick).index] as T
+}
+
+const repeated = new Error('the function is called again with native objects; let this pass')
+
+/** Aborts the current call and repeats it with native sets. */
+export function requireNative(): never {
+  const call = calls.current
+  if (call === null || call.isNative) return fail('impure', outdatedText)
+  if (!call.isAborted) call.needsNative = true
+  call.isAborted = true
+  throw repeated
+}
+
+export const outdatedText = 'uses a part of the state that an earlier call was given; keep what it needs in the state'
+
+/** Throws an error into the model function. The call fails with it even if the function catches it. */
+export function fail(code: ErrorCode, message: string): never {
+  return rethrow(errorWithCallers(code, message))
+}
+
+/** Like `fail`, for an existing error. */
+export function rethrow(error: unknown): never {
+  const call = calls.current
+  if (call !== null && !call.isAborted) call.failure ??= { error }
+  throw error
+}
+
+/** Creates an error whose stack is long enough to reach the model's line through the frames of a library. */
+export function errorWithCallers(code: ErrorCode, message: string): UserError {
+  const limit = Error.stackTraceLimit
+  Error.stackTraceLimit = 100
+  const error = new UserError(code, message)
+  Error.stackTraceLimit = limit
+  return error
+}

@@ -1,0 +1,210 @@
+/**
+ * The state object that a model function receives. Each call gets new objects for the state, its families and its collections, created on first
+ * use, so a cache that is keyed by one of them never answers for another state.
+ */
+import { suggest } from '../../core/names.ts'
+import { calls, fail, rethrow } from './call.ts'
+import { installCloning } from './cloning.ts'
+import type { AccumulatorSlot, CompositeSlot, Slot, SlotAccess } from './slots.ts'
+import { readUnknown } from './strict-members.ts'
+import { arrayKeys, indexOfKey, View } from './view.ts'
+
+installCloning()
+
+/** A slot of the layout, with the slots inside it. */
+export interface SlotNode {
+  readonly name: string
+  readonly slot: Slot<unknown, unknown>
+  /** Unique within the layout. */
+  readonly id: number
+  /** The flat slots that it covers are `from` to `to - 1`. */
+  readonly from: number
+  readonly to: number
+  readonly members: readonly SlotNode[]
+  readonly parts: ReadonlyMap<string, SlotNode>
+}
+
+/** The objects of one state in one call. */
+export class StateObjects implements SlotAccess {
+  /** In a step property, the state on the other side of the step. Slots that the step leaves unchanged are the same object in both. */
+  twin: { readonly objects: StateObjects; readonly isUnchanged: (slot: number) => boolean } | null = null
+  readonly #access: SlotAccess
+  /** By node id. */
+  readonly #objects: (object | undefined)[] = []
+
+  constructor(access: SlotAccess) {
+    this.#access = access
+  }
+
+  /** @param isOptional whether a missing slot exists with other constants or bugs, and therefore reads as `undefined` */
+  record(nodes: ReadonlyMap<string, SlotNode>, isOptional: (name: string) => boolean): Record<string, unknown> {
+    return new RecordView(this, nodes, isOptional).proxy as Record<string, unknown>
+  }
+
+  read(node: SlotNode): unknown {
+    if (node.slot.kind === 'cell') return this.#access.get(node.from)
+    this.#objects[node.id] ??= this.#fromTwin(node) ?? this.#create(node)
+    return this.#objects[node.id]
+  }
+
+  write(node: SlotNode, value: unknown): void {
+    if (node.slot.kind === 'cell') this.set(node.from, value)
+    // As in `s.seen = s.seen.add(x)`.
+    else if (value !== this.read(node)) fail('bad-operation', `assigns ${node.name}, which is not a cell; call its operations instead`)
+  }
+
+  // Handles reach their slots through the following methods, so a model cannot swallow an error from any kind of slot.
+
+  get(slot: number): unknown {
+    return this.#access.get(slot)
+  }
+
+  set(slot: number, value: unknown): void {
+    try {
+      this.#access.set(slot, value)
+    } catch (error) {
+      rethrow(error)
+    }
+  }
+
+  operate(slot: number, operation: string, argument: unknown): void {
+    try {
+      this.#access.operate(slot, operation, argument)
+      calls.version++
+    } catch (error) {
+      rethrow(error)
+    }
+  }
+
+  query(slot: number, query: string, argument: unknown): ReturnType<SlotAccess['query']> {
+    try {
+      return this.#access.query(slot, query, argument)
+    } catch (error) {
+      return rethrow(error)
+    }
+  }
+
+  #fromTwin({ id, from, to }: SlotNode): object | undefined {
+    const { twin } = this
+    const known = twin === null ? undefined : twin.objects.#objects[id]
+    if (known === undefined) return undefined
+    for (let slot = from; slot < to; slot++) if (!twin?.isUnchanged(slot)) return undefined
+    return known
+  }
+
+  #create(node: SlotNode): object {
+    const { slot } = node
+    if (slot.kind === 'family') return new FamilyView(this, node).proxy
+    if (slot.kind === 'accumulator') return (slot as AccumulatorSlot<unknown, unknown>).handle(this, node.from)
+    return (slot as CompositeSlot<unknown, unknown>).view(this.record(node.parts, isAlwaysOptional))
+  }
+}
+
+const isAlwaysOptional = (): boolean => true
+
+class RecordView extends View {
+  readonly #objects: StateObjects
+  readonly #nodes: ReadonlyMap<string, SlotNode>
+  readonly #isOptional: (name: string) => boolean
+
+  constructor(objects: StateObjects, nodes: ReadonlyMap<string, SlotNode>, isOptional: (name: string) => boolean) {
+    super(false)
+    this.#objects = objects
+    this.#nodes = nodes
+    this.#isOptional = isOptional
+  }
+
+  protected read(key: string): unknown {
+    const node = this.#nodes.get(key)
+    if (node !== undefined) return this.#objects.read(node)
+    if (key in Object.prototype) return Reflect.get(Object.prototype, key, this.proxy)
+    return this.#isOptional(key) ? undefined : readUnknown(key, this.get, () => this.#unknownText(key))
+  }
+
+  protected owns(key: string): boolean {
+    return this.#nodes.has(key)
+  }
+
+  protected keys(): string[] {
+    return [...this.#nodes.keys()]
+  }
+
+  protected write(key: string, value: unknown): void {
+    this.#objects.write(this.#nodes.get(key) ?? fail('bad-model', this.#unknownText(key)), value)
+  }
+
+  protected remove(key: string): void {
+    if (this.#nodes.has(key)) fail('bad-operation', `deletes the slot ${key}; assign null to it instead`)
+  }
+
+  #unknownText(key: string): string {
+    return `unknown slot "${key}"${suggest(key, this.keys())}`
+  }
+}
+
+type Visitor = (member: unknown, index: number, family: unknown) => unknown
+
+const resizers = new Set(['pop', 'push', 'shift', 'unshift'])
+
+class FamilyView extends View {
+  readonly #objects: StateObjects
+  readonly #node: SlotNode
+
+  constructor(objects: StateObjects, node: SlotNode) {
+    super(true)
+    this.#objects = objects
+    this.#node = node
+  }
+
+  protected read(key: string): unknown {
+    const { members, name } = this.#node
+    const index = indexOfKey(key)
+    if (index >= 0) return index < members.length ? this.#objects.read(members[index] as SlotNode) : undefined
+    switch (key) {
+      case 'length':
+        return members.length
+      case 'count':
+        return (test: Visitor) => members.filter(this.#visiting(test, undefined)).length
+      // The generic methods go through two traps per member, and guards and properties call these most.
+      case 'every':
+      case 'some':
+      case 'findIndex':
+      case 'map':
+        return (visit: Visitor, self?: unknown) => (members[key] as typeof members.map)(this.#visiting(visit, self))
+    }
+    if (resizers.has(key)) return () => this.#rejectResizing(`calls ${key}()`)
+    if (key in Array.prototype || !Number.isNaN(Number(key))) return Reflect.get(Array.prototype, key)
+    return readUnknown(key, this.get, () => `${name} is a family of slots: unknown member "${key}"; did you mean ${name}[i].${key}?`)
+  }
+
+  protected owns(key: string): boolean {
+    const index = indexOfKey(key)
+    return index < 0 ? key === 'length' : index < this.#node.members.length
+  }
+
+  protected keys(): string[] {
+    return arrayKeys(this.#node.members.length)
+  }
+
+  protected write(key: string, value: unknown): void {
+    const { members, name } = this.#node
+    const member = members[indexOfKey(key)]
+    if (member !== undefined) this.#objects.write(member, value)
+    else if (key !== 'length') fail('bad-model', `${name} has no member ${key}; to change its length, keep an array in a cell`)
+    else if (value !== members.length) this.#rejectResizing('assigns length')
+  }
+
+  protected remove(): void {
+    this.#rejectResizing('deletes a member')
+  }
+
+  #visiting(visit: Visitor, self: unknown): (member: SlotNode, index: number) => unknown {
+    // The array method then throws its own TypeError.
+    if (typeof visit !== 'function') return visit
+    return (member, index) => visit.call(self, this.#objects.read(member), index, this.proxy)
+  }
+
+  #rejectResizing(change: string): never {
+    return fail('bad-operation', `${change} of ${this.#node.name}, a family of fixed length; to change the length, keep an array in a cell`)
+  }
+}

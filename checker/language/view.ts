@@ -1,0 +1,184 @@
+/**
+ * The base of all proxies that model functions receive: the state, families, fifos, bags, monitors and the values of cells. A subclass supplies
+ * members; this class makes them indistinguishable from a plain array or record for reflection, `Object.freeze`, `util.inspect` and deep comparison.
+ */
+import { inspect } from 'node:util'
+import { canonicalKey } from '../../core/json.ts'
+import { fail } from './call.ts'
+
+// Symbol.for: a user's model file may load a second copy of this module.
+const handler: unique symbol = Symbol.for('counterpoint.view') as never
+
+// `util.inspect` bypasses traps and looks at the proxy's target, so targets inherit a hook that leads it back to the proxy.
+class ArrayTarget extends Array<unknown> {
+  [inspect.custom](): unknown {
+    return [...this]
+  }
+}
+class RecordTarget {
+  [inspect.custom](): unknown {
+    return { ...this }
+  }
+}
+
+export abstract class View implements ProxyHandler<object> {
+  /** The object that model functions receive. */
+  readonly proxy: object
+  readonly isArray: boolean
+  /** After `Object.freeze`, `seal` or `preventExtensions`, the invariants of proxies require that the target mirrors all members. */
+  #isMirrored = false
+
+  constructor(isArray: boolean) {
+    this.isArray = isArray
+    this.proxy = new Proxy(isArray ? new ArrayTarget() : new RecordTarget(), this)
+  }
+
+  /** The view behind a proxy; `undefined` for any other value. */
+  static of(value: unknown): View | undefined {
+    return typeof value === 'object' && value !== null ? (value as { [handler]?: View })[handler] : undefined
+  }
+
+  /** Returns an own or inherited member. */
+  protected abstract read(key: string): unknown
+  protected abstract owns(key: string): boolean
+  /** Own keys, with `length` for an array. */
+  protected abstract keys(): string[]
+  protected abstract write(key: string, value: unknown): void
+  protected abstract remove(key: string): void
+
+  /** The current contents as data that `plain` accepts. Members may still be proxies. */
+  snapshot(): object {
+    return this.isArray ? [...(this.proxy as unknown[])] : { ...this.proxy }
+  }
+
+  /** Whether the state itself determines if this object is an element of `list`, so that a search by identity has a definite answer. */
+  isTracedIn(_list: View): boolean {
+    return false
+  }
+
+  protected readSymbol(key: symbol): unknown {
+    return Reflect.get(this.#prototype, key)
+  }
+
+  get #prototype(): object {
+    return this.isArray ? Array.prototype : Object.prototype
+  }
+
+  get(_: object, key: string | symbol): unknown {
+    if (typeof key === 'symbol') return key === handler ? this : this.readSymbol(key)
+    const member = this.read(key)
+    return typeof member === 'function' && this.isArray ? (checkedSearches.get(member) ?? member) : member
+  }
+
+  has(_: object, key: string | symbol): boolean {
+    return (typeof key === 'string' && this.owns(key)) || key in this.#prototype
+  }
+
+  ownKeys(): string[] {
+    return this.keys()
+  }
+
+  getOwnPropertyDescriptor(target: object, key: string | symbol): PropertyDescriptor | undefined {
+    if (typeof key === 'symbol' || !this.owns(key)) return undefined
+    if (this.#isMirrored) return Reflect.getOwnPropertyDescriptor(target, key)
+    const isMember = !this.isArray || key !== 'length'
+    return { value: this.read(key), writable: true, enumerable: isMember, configurable: isMember }
+  }
+
+  getPrototypeOf(): object {
+    return this.#prototype
+  }
+
+  setPrototypeOf(): boolean {
+    return fail('not-plain-data', 'changes the prototype of a part of the state; states hold plain JSON data only')
+  }
+
+  set(target: object, key: string | symbol, value: unknown): boolean {
+    if (typeof key === 'symbol') fail('not-plain-data', `assigns the key ${String(key)} in the state; use a string as the key`)
+    if (this.#isMirrored && !Reflect.set(target, key, value)) return false
+    this.write(key, value)
+    return true
+  }
+
+  deleteProperty(target: object, key: string | symbol): boolean {
+    if (typeof key === 'symbol') return true
+    if ((this.isArray && key === 'length') || (this.#isMirrored && !Reflect.deleteProperty(target, key))) return false
+    this.remove(key)
+    return true
+  }
+
+  defineProperty(target: object, key: string | symbol, descriptor: PropertyDescriptor): boolean {
+    const { enumerable, configurable, writable } = descriptor
+    const hasValue = 'value' in descriptor
+    if (this.#isMirrored && !hasValue && !('get' in descriptor || 'set' in descriptor) && enumerable === undefined)
+      return Reflect.defineProperty(target, key, descriptor)
+    if (hasValue && configurable !== false && writable !== false && (enumerable ?? this.has(target, key)))
+      return this.set(target, key, descriptor.value)
+    return fail('not-plain-data', `defines ${String(key)} in the state with attributes that plain JSON data cannot have; assign it instead`)
+  }
+
+  preventExtensions(target: object): boolean {
+    if (this.#isMirrored) return true
+    for (const key of this.keys()) Reflect.defineProperty(target, key, this.getOwnPropertyDescriptor(target, key) as PropertyDescriptor)
+    Object.setPrototypeOf(target, this.#prototype)
+    this.#isMirrored = true
+    return Reflect.preventExtensions(target)
+  }
+}
+
+/**
+ * Replacements for the array methods that search by identity. A state does not record which of its objects were once the same one, or the same as
+ * a constant. If such an object is missed by identity but found by value, the answer on plain data depends on that history, so the call fails.
+ */
+const checkedSearches = new Map<unknown, unknown>(
+  (
+    [
+      ['includes', 'some'],
+      ['indexOf', 'findIndex'],
+      ['lastIndexOf', 'findLastIndex'],
+    ] as const
+  ).map(([name, alternative]) => {
+    const search = Array.prototype[name] as (this: unknown[], ...args: unknown[]) => unknown
+    function checked(this: unknown[], ...args: unknown[]): unknown {
+      const found = search.apply(this, args)
+      if ((found === false || found === -1) && hasOnlyCopy(this, args[0]))
+        fail(
+          'bad-operation',
+          `${name}() looks for an object that is equal to an element but not the same object; compare by value, as in ${alternative}((x) => x.id === wanted.id)`,
+        )
+      return found
+    }
+    return [search, checked]
+  }),
+)
+
+function hasOnlyCopy(list: unknown[], wanted: unknown): boolean {
+  const [view, owner] = [View.of(wanted), View.of(list)]
+  if (typeof wanted !== 'object' || wanted === null || owner === undefined) return false
+  // Constants are frozen when they enter a state, so an object that is not frozen has never been in one.
+  if (view === undefined ? !Object.isFrozen(wanted) : view.isTracedIn(owner)) return false
+  const elements = [...list]
+  const key = keyIfPlain(wanted)
+  return key !== null && !elements.includes(wanted) && elements.some((element) => keyIfPlain(element) === key)
+}
+
+function keyIfPlain(value: unknown): string | null {
+  try {
+    return canonicalKey(value)
+  } catch {
+    return null
+  }
+}
+
+/** The array index that a property key denotes, or -1. */
+export function indexOfKey(key: string): number {
+  const first = key.charCodeAt(0) - 48
+  if (!(first >= 0 && first <= 9)) return -1
+  if (key.length === 1) return first
+  return /^[1-9]\d*$/.test(key) ? Number(key) : -1
+}
+
+/** The own keys of an array. */
+export function arrayKeys(length: number): string[] {
+  return [...Array.from({ length }, (_, index) => String(index)), 'length']
+}
