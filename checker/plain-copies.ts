@@ -28,7 +28,9 @@ export function copyAcrossStep(before: readonly Json[], after: readonly Json[]):
   const share = (value: Json, twin: Json | undefined): Json => {
     if (!isContainer(value)) return value
     if (isEqual(value, twin)) return twin as Json
-    return displaced.get(canonicalKey(value))?.shift() ?? Object.freeze(mapMembers(value, (member, name) => share(member, memberOf(twin, name))))
+    return (
+      displaced.get(canonicalKey(value))?.shift() ?? Object.freeze(mapMembers(value, (member, name) => share(member, memberOf(twin, name))))
+    )
   }
   for (const [slot, value] of old.entries()) collect(value, after[slot])
   return [old, after.map((value, slot) => share(value, old[slot]))]

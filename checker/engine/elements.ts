@@ -66,7 +66,11 @@ export function spread(shape: StateShape): SpreadShape {
     withElements: (symmetry) => withElements(symmetry, shape.slots, sets),
     build: (access) => shape.build(byElement(access)),
     buildStep: (before, after, isUnchanged) =>
-      shape.buildStep(byElement(before), byElement(after), (slot) => isUnchanged(slot) && (sets.get(slot)?.all ?? []).every((bit) => isUnchanged(bit.slot))),
+      shape.buildStep(
+        byElement(before),
+        byElement(after),
+        (slot) => isUnchanged(slot) && (sets.get(slot)?.all ?? []).every((bit) => isUnchanged(bit.slot)),
+      ),
     gather: (slot, valueOf) => {
       const bits = sets.get(slot)
       return bits === undefined ? valueOf(slot) : members(bits, valueOf(slot), (bit) => valueOf(bit) === true)
@@ -81,6 +85,7 @@ function withElements(symmetry: Symmetry, slots: readonly FlatSlot[], sets: Read
     nameOf: (id) => symmetry.nameOf(id),
     remedy: symmetry.remedy,
     isCertain: symmetry.isCertain === true,
+    findUnusedAnnotations: () => symmetry.findUnusedAnnotations?.() ?? [],
     slot: (slot, to) => {
       const known = single.get(slot)
       if (known === undefined) return symmetry.slot(slot, to)

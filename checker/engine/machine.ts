@@ -14,6 +14,7 @@ import { type MemoContext, MemoizedFunction, MemoPolicy } from './memo.ts'
 import { Probes } from './projections.ts'
 import { SlotValues } from './slot-values.ts'
 import { Successors } from './successors.ts'
+import { inferNetworkSymmetry } from './symmetry/networks.ts'
 import { Tracker } from './tracking.ts'
 import { Trie } from './trie.ts'
 
@@ -40,7 +41,11 @@ export class Machine {
     this.given = given
     this.#shape = spread(given.shape)
     const { symmetry } = given
-    const program = { ...given, shape: this.#shape, symmetry: symmetry && (() => this.#shape.withElements(symmetry())) }
+    const program = {
+      ...given,
+      shape: this.#shape,
+      symmetry: symmetry && (() => this.#shape.withElements(inferNetworkSymmetry(given, symmetry()))),
+    }
     this.program = program
     this.memoizes = memoize
     this.slots = program.shape.slots.length

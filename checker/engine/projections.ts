@@ -229,7 +229,8 @@ export class Probes {
   #equality(slot: number, { path, otherSlot, otherPath }: Equality): Probe['keyOf'] {
     const { domainOf } = this.#context
     // Only cells have terms, but the slots of any family share their value ids.
-    if (path.length + otherPath.length === 0 && domainOf(slot) === domainOf(otherSlot)) return (id, state) => Number(id === state[otherSlot])
+    if (path.length + otherPath.length === 0 && domainOf(slot) === domainOf(otherSlot))
+      return (id, state) => Number(id === state[otherSlot])
     const [one, other] = [this.#termAt(slot, path), this.#termAt(otherSlot, otherPath)]
     return (id, state) => Number(one(id) === other(state[otherSlot] as number))
   }

@@ -13,7 +13,7 @@ export interface ReaderReads {
   miss(place: Place, name: string, value: object): void
   /** Returns the reader for a member, on its first use in a run. */
   open(place: Place, value: object): Reader
-  rejectWrite(slot: number): never
+  rejectWrite(reader: Reader): never
 }
 
 export class Reader extends View {
@@ -71,10 +71,10 @@ export class Reader extends View {
   }
 
   protected write(): void {
-    this.reads.rejectWrite(this.place.slot)
+    this.reads.rejectWrite(this)
   }
 
   protected remove(): void {
-    this.reads.rejectWrite(this.place.slot)
+    this.reads.rejectWrite(this)
   }
 }

@@ -78,7 +78,11 @@ export function staticArgument(value: unknown, path: string, reveal?: Reveal): J
 }
 
 function isDeeplyFrozen(value: unknown): boolean {
-  return typeof value !== 'object' || value === null || (View.of(value) === undefined && Object.isFrozen(value) && Object.values(value).every(isDeeplyFrozen))
+  return (
+    typeof value !== 'object' ||
+    value === null ||
+    (View.of(value) === undefined && Object.isFrozen(value) && Object.values(value).every(isDeeplyFrozen))
+  )
 }
 
 /** By the `over` function of an action, an error whose stack shows where the action is defined. */

@@ -84,6 +84,8 @@ function attempt<T>(call: ModelCall, host: CallHost<T>): T {
     try {
       result = host.run()
     } catch (error) {
+      // As in `Set.prototype.has.call(s.seen, x)`.
+      call.needsNative ||= !call.isNative && error instanceof TypeError && error.message.includes('incompatible receiver')
       if (!call.needsNative) call.failure ??= { error }
     }
     if (call.failure !== null) throw call.failure.error

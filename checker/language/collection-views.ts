@@ -6,7 +6,7 @@ import { inspect } from 'node:util'
 import { canonicalKey, type Json } from '../../core/json.ts'
 import { calls, fail, requireNative } from './call.ts'
 import { domain, domainOf, type SlotAccess } from './collections.ts'
-import { readUnknown, unknownMemberText } from './strict-members.ts'
+import { callerFile, readUnknown, unknownMemberText } from './strict-members.ts'
 import { arrayKeys, indexOfKey, View } from './view.ts'
 
 type Elements = readonly Json[]
@@ -282,7 +282,7 @@ class SetView implements ProxyHandler<object> {
       case 'others':
         return this.#query('others', null)
       case 'has':
-        return (element: unknown) => this.#query('has', element)
+        return this.#createHas()
       case 'where':
         return (pattern: unknown) => this.#query('where', requirePattern(pattern))
       case 'add':
@@ -315,6 +315,16 @@ class SetView implements ProxyHandler<object> {
       default:
         return undefined
     }
+  }
+
+  #createHas(): (element: unknown) => boolean {
+    const has = (element: unknown): boolean => {
+      if (this.#query('has', element) === false) return false
+      if (this.#native === null || Set.prototype.has.call(this.#native, element)) return true
+      // Node's deep comparison of sets relies on `has` comparing objects by identity.
+      return !callerFile(has).startsWith('node:internal/util/comparisons')
+    }
+    return has
   }
 
   #createNative(): Set<unknown> {

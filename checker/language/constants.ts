@@ -81,10 +81,7 @@ export function guardedConstants(model: string, values: Readonly<Record<string, 
     get(target, name) {
       // JSON.stringify asks for toJSON.
       if (typeof name === 'symbol' || name === 'toJSON' || Object.hasOwn(target, name)) return Reflect.get(target, name)
-      return fail(
-        'unknown-constant',
-        `model ${model}: its code reads the unknown constant "${name}"${suggest(name, Object.keys(target))}`,
-      )
+      return fail('unknown-constant', `model ${model}: its code reads the unknown constant "${name}"${suggest(name, Object.keys(target))}`)
     },
   })
 }

@@ -4,12 +4,12 @@
  */
 import { suggest } from '../../core/names.ts'
 import { calls, fail, rethrow } from './call.ts'
-import { installCloning } from './cloning.ts'
+import { wrapNativeFunctions } from './native-functions.ts'
 import type { AccumulatorSlot, CompositeSlot, Slot, SlotAccess } from './slots.ts'
 import { readUnknown } from './strict-members.ts'
 import { arrayKeys, indexOfKey, View } from './view.ts'
 
-installCloning()
+wrapNativeFunctions()
 
 /** A slot of the layout, with the slots inside it. */
 export interface SlotNode {

@@ -5,8 +5,9 @@
  * Source: Ip & Dill, Better Verification through Symmetry, Formal Methods in System Design 9, 1996.
  */
 import { badModel, UserError } from '../../core/errors.ts'
+import { getOrMake } from '../../core/get-or-make.ts'
 import type { Json } from '../../core/json.ts'
-import { suggest } from '../../core/names.ts'
+import { nearest, suggest } from '../../core/names.ts'
 import { requireOptions } from '../../core/options.ts'
 import { kindOf } from './actions.ts'
 import type { FlatSlot, Layout } from './state.ts'
@@ -53,6 +54,10 @@ export interface Symmetry {
   element(slot: number, element: Json, to: Renaming): Json
   /** Whether a slot is a collection, and its elements are in an order that matters. */
   collection(slot: number): 'ordered' | 'unordered' | null
+  /** One sentence for each annotation that has not applied to any of the values renamed so far. */
+  findUnusedAnnotations?(): readonly string[]
+  /** The same symmetry if the ids are also the nodes of the networks that the model does not mention; absent if there are none. */
+  readonly withNetworks?: Symmetry
 }
 
 /** Composite slots that know where their parts hold numbers of processes implement this. */
@@ -75,18 +80,32 @@ export function symmetryOf(model: string, layout: Layout, slots: readonly FlatSl
   if ('slot' in spec) return spec
   const where = `symmetry of model ${model}`
   requireOptions(where, spec, ['ids', 'in'], badModel)
+  const given = spec.in ?? {}
+  const unlisted = Object.keys(layout).filter((name) => given[name] === undefined && 'names' in (layout[name] as object))
   const ids = idsOf(where, spec.ids)
-  const byFamily = namesByFamily(where, layout, spec.in ?? {})
+  const declared = declaredSymmetry(where, slots, ids, namesByFamily(where, layout, given))
+  if (unlisted.length === 0) return declared
+  const networks = Object.fromEntries(unlisted.map((name) => [name, {}]))
+  return {
+    ...declared,
+    remedy: `add ${unlisted.map((name) => `${name}: {}`).join(', ')} to \`in\` if they are nodes of the network, ${declared.remedy}`,
+    withNetworks: declaredSymmetry(where, slots, ids, namesByFamily(where, layout, { ...given, ...networks })),
+  }
+}
+
+function declaredSymmetry(where: string, slots: readonly FlatSlot[], ids: Symmetry['ids'], byFamily: ReadonlyMap<string, Names>): Symmetry {
   const members = new Map(slots.map(({ family, index }, slot) => [`${family} ${index}`, slot]))
-  const named = slots.map(({ family, slot, name }) => {
+  const annotations = new Map<string, Annotation>()
+  const named = slots.map(({ family, index, slot, name }) => {
     const names = byFamily.get(family) ?? {}
-    const member = isPerId(names) ? names['~perId'] : names
+    // Of a family, perId describes the slots; of any other slot, the value or each element.
+    const perId = index !== null && isPerId(names) ? names : null
     const kind = slot.kind === 'accumulator' ? slot.type.name : null
     if (byFamily.has(family) && kind !== null && collectionOrders[kind] === undefined)
       throw badModel(`${where}: slot ${name} is a ${kind}, in which processes cannot be exchanged; leave it out`)
-    return { perId: isPerId(names) ? names : null, member, kind }
+    return { perId, kind, annotation: getOrMake(annotations, family, () => new Annotation(perId?.['~perId'] ?? names, where, family)) }
   })
-  const of: Symmetry['value'] = (slot, value, to) => renamed(value, named[slot]?.member ?? {}, to, `${where}: slot ${slots[slot]?.name}`)
+  const of: Symmetry['value'] = (slot, value, to) => (named[slot] as (typeof named)[number]).annotation.rename(value, to)
   return {
     ids,
     nameOf: String,
@@ -102,6 +121,7 @@ export function symmetryOf(model: string, layout: Layout, slots: readonly FlatSl
     value: of,
     element: of,
     collection: (slot) => collectionOrders[named[slot]?.kind ?? ''] ?? null,
+    findUnusedAnnotations: () => [...annotations.values()].flatMap((annotation) => annotation.findUnused()),
   }
 }
 
@@ -152,31 +172,93 @@ function movedIndex(index: number, { first, side }: PerId, to: Renaming): number
   return to(Math.floor(index / side)) * side + to(index % side)
 }
 
-function renamed(value: Json, names: Names, to: Renaming, where: string): Json {
-  if (typeof names === 'function') return names(value, to)
-  if (isPerId(names)) return moved(value, names, to, where)
-  if (names === 'ids' && Array.isArray(value)) return (value as readonly number[]).map(to).sort((a, b) => a - b)
-  if (Array.isArray(value)) return value.map((element: Json) => renamed(element, names, to, where))
-  if (names === 'id' || names === 'ids') return typeof value === 'number' ? to(value) : value
-  if (typeof value !== 'object' || value === null) return value
-  return Object.fromEntries(
-    Object.entries(value).map(([field, inner]) => [
-      field,
-      Object.hasOwn(names, field) ? renamed(inner as Json, names[field] as Names, to, where) : (inner as Json),
-    ]),
-  )
-}
+/** A `Names` for one position in a slot. It renames values, and remembers whether it has ever fit one. */
+class Annotation {
+  readonly #names: Names
+  readonly #where: string
+  readonly #path: string
+  /** By field; the annotation for the members of a `perId` has the empty name. */
+  readonly #inner: ReadonlyMap<string, Annotation>
+  #hasFit = false
+  /** The first value of a shape that the annotation cannot describe. */
+  #misfit: Json | undefined
+  readonly #seenFields: Set<string> = new Set()
 
-/** Members go where their processes go. */
-function moved(value: Json, names: PerId, to: Renaming, where: string): Json {
-  if (typeof value !== 'object' || value === null) return value
-  const members = Object.entries(value).map(([index, inner]): [string, Json] => [
-    String(movedIndex(Number(index), names, to)),
-    renamed(inner as Json, names['~perId'], to, where),
-  ])
-  if (!Array.isArray(value)) return Object.fromEntries(members)
-  const list: Json[] = []
-  for (const [index, inner] of members) list[Number(index)] = inner
-  if (list.length === value.length) return list
-  throw badModel(`${where} holds a list of ${value.length} that perId is said of, which has no member for each process of \`ids\``)
+  constructor(names: Names, where: string, path: string) {
+    this.#names = names
+    this.#where = where
+    this.#path = path
+    const inner = typeof names !== 'object' ? [] : isPerId(names) ? [['', names['~perId']] as const] : Object.entries(names)
+    this.#inner = new Map(
+      inner.map(([field, one]) => [field, new Annotation(one, where, field === '' ? `${path}[i]` : `${path}.${field}`)]),
+    )
+  }
+
+  rename(value: Json, to: Renaming): Json {
+    const names = this.#names
+    if (typeof names === 'function') return names(value, to)
+    if (value === null) return value
+    if (isPerId(names)) return this.#move(value, names, to)
+    if (Array.isArray(value)) {
+      const elements = value.map((element: Json) => this.rename(element, to))
+      return names === 'ids' && elements.every((element) => typeof element === 'number') ? elements.sort((a, b) => a - b) : elements
+    }
+    if (typeof names === 'string') return this.#note(typeof value === 'number', value) ? to(value as number) : value
+    if (this.#inner.size === 0 || !this.#note(typeof value === 'object', value)) return value
+    return Object.fromEntries(
+      Object.entries(value).map(([field, member]: [string, Json]) => {
+        this.#seenFields.add(field)
+        const inner = this.#inner.get(field)
+        return [field, inner === undefined ? member : inner.rename(member, to)]
+      }),
+    )
+  }
+
+  findUnused(): string[] {
+    const names = this.#names
+    const found = [...this.#inner.values()].flatMap((inner) => inner.findUnused())
+    if (!this.#hasFit && this.#misfit !== undefined) {
+      const [what, needs] =
+        typeof names === 'string'
+          ? [`'${names}'`, 'a number or a list of numbers']
+          : isPerId(names)
+            ? ['perId', 'a family, a list or a record whose keys are ids']
+            : ['a record of fields', 'a record']
+      found.push(
+        `In the ${this.#where}, ${what} does not apply to ${this.#path}: it needs ${needs}, but found ${JSON.stringify(this.#misfit)}.`,
+      )
+    }
+    // A field that no value has may exist with other constants, so only likely typos are reported.
+    const others = [...this.#seenFields].filter((field) => !this.#inner.has(field))
+    for (const field of this.#inner.keys()) {
+      const meant = field.length < 3 || this.#seenFields.has(field) ? null : nearest(field, others)
+      if (meant !== null)
+        found.push(`In the ${this.#where}, ${this.#path}.${field} has no effect: no value has that field, but there is "${meant}".`)
+    }
+    return found
+  }
+
+  #note(fits: boolean, value: Json): boolean {
+    this.#hasFit ||= fits
+    if (!fits) this.#misfit ??= value
+    return fits
+  }
+
+  /** Moves each member to the new index of its process. */
+  #move(value: Json, names: PerId, to: Renaming): Json {
+    const member = this.#inner.get('') as Annotation
+    const entries: [string, Json][] = typeof value === 'object' ? Object.entries(value as object) : []
+    const isIndex = (key: string): boolean => /^\d+$/.test(key)
+    if (typeof value === 'object' && entries.length === 0) return value
+    const isIndexed = entries.some(([key]) => isIndex(key))
+    if (!this.#note(isIndexed, value)) return member.rename(value, to)
+    const moved = entries.map(([key, inner]): [string, Json] =>
+      isIndex(key) ? [String(movedIndex(Number(key), names, to)), member.rename(inner, to)] : [key, inner],
+    )
+    if (!Array.isArray(value)) return Object.fromEntries(moved)
+    if (moved.every(([index]) => isIndex(index) && Number(index) < value.length)) return Object.assign([], Object.fromEntries(moved))
+    throw badModel(
+      `${this.#where}: slot ${this.#path} holds a list of ${value.length} that perId is said of, which has no member for each process of \`ids\``,
+    )
+  }
 }

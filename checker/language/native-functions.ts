@@ -1,27 +1,34 @@
 /**
- * Makes `structuredClone` and `v8.serialize` work on the state. V8's serializer rejects every proxy without calling a trap, and a model may catch
- * that error, so the only way to give the plain result is to remove the proxies first. Outside model functions, the wrappers only delegate.
+ * Makes `structuredClone`, `v8.serialize` and `util.types.isSet` work on the state. These functions recognize a proxy without calling any of its
+ * traps, and a model may catch the resulting error, so the only way to give the plain result is to replace the proxies before they get there.
+ * Outside model functions, the wrappers only delegate.
  */
+import { syncBuiltinESMExports } from 'node:module'
 import { types } from 'node:util'
 import { DefaultSerializer } from 'node:v8'
-import { calls } from './call.ts'
+import { calls, requireNative } from './call.ts'
+import { domainOf } from './collections.ts'
 
 // Symbol.for: a user's model file may load a second copy of this module.
-const installed: unique symbol = Symbol.for('counterpoint.cloning') as never
+const wrapped: unique symbol = Symbol.for('counterpoint.wrapped') as never
 
-/** Idempotent. Must run before a model file is evaluated, which may keep `structuredClone` in a variable. */
-export function installCloning(): void {
-  wrap(globalThis, 'structuredClone')
-  wrap(DefaultSerializer.prototype, 'writeValue')
+/** Idempotent. Must run before a model file is evaluated, because the file or a library may keep these functions in variables. */
+export function wrapNativeFunctions(): void {
+  const copy = (value: unknown): unknown => copyWithoutProxies(value, new Map())
+  wrap(globalThis, 'structuredClone', copy)
+  wrap(DefaultSerializer.prototype, 'writeValue', copy)
+  wrap(types, 'isSet', (value) => (types.isProxy(value) && !Array.isArray(value) && domainOf(value) ? requireNative() : value))
+  syncBuiltinESMExports()
 }
 
-function wrap(owner: object, name: string): void {
+/** @param replace maps the first argument during a call of a model function */
+function wrap(owner: object, name: string, replace: (value: unknown) => unknown): void {
   const original: unknown = Reflect.get(owner, name)
-  if (typeof original !== 'function' || Reflect.get(original, installed) === true) return
+  if (typeof original !== 'function' || Reflect.get(original, wrapped) === true) return
   const wrapper = new Proxy(original, {
-    get: (target, key) => key === installed || Reflect.get(target, key),
+    get: (target, key) => key === wrapped || Reflect.get(target, key),
     apply: (target, self, args: unknown[]) =>
-      Reflect.apply(target, self, calls.current === null || args.length === 0 ? args : args.with(0, copyWithoutProxies(args[0], new Map()))),
+      Reflect.apply(target, self, calls.current === null || args.length === 0 ? args : args.with(0, replace(args[0]))),
   })
   Reflect.set(owner, name, wrapper)
 }
