@@ -8,6 +8,7 @@ import { afterAll, describe, expect, it } from 'vitest'
 import { check, type Instance, judgeTable, program, requireTables, simulation } from '../checker/index.ts'
 import { deadlockProperty } from '../checker/language/program.ts'
 import { models } from './index.ts'
+import { auditTable } from './testing/table-audit.ts'
 
 const isFull = process.env['CATALOGUE'] === 'full'
 const isNow = ({ isSlow = false }: { readonly isSlow?: boolean }): boolean => isFull || !isSlow
@@ -48,6 +49,12 @@ describe.each(models)('$name', (model) => {
     const { cells, seconds } = judgeTable(model, name)
     taken.push({ what: `${model.name}, table ${name}`, seconds })
     for (const { row, column, word, expected } of cells) expect(word, `${row}, ${column}`).toBe(expected)
+  })
+
+  it.each(Object.keys(model.tables))('has a table %s whose positive cells hold for other workloads, too', (name) => {
+    const { tried, broken } = auditTable(model, name, isFull)
+    expect(tried).toBeGreaterThan(0)
+    expect(broken).toEqual([])
   })
 
   it('has tables that fit it', () => {

@@ -62,7 +62,7 @@ export function requireKnownKeys(model: Model): void {
     requireOptions(`table ${name} ${of}`, table, ['about', 'source', 'rows', 'columns', 'expect', 'isSlow'], badModel)
     for (const [row, given] of Object.entries(table.rows)) requireOptions(`row "${row}" of table ${name} ${of}`, given, variant, badModel)
     for (const [column, given] of Object.entries(table.columns))
-      requireOptions(`column "${column}" of table ${name} ${of}`, given, ['property', 'variants', 'words'], badModel)
+      requireOptions(`column "${column}" of table ${name} ${of}`, given, ['property', 'variants', 'words', 'scope'], badModel)
   }
   inOrder.add(model)
 }

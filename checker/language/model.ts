@@ -63,6 +63,8 @@ export interface Column {
   readonly variants?: readonly Variant[]
   /** What a cell says where the property holds in all variants, is violated in all, or differs; `holds`, `violated` and `differs` by default. */
   readonly words?: { readonly holds: string; readonly violated: string; readonly differs?: string }
+  /** Shown after the property's sentence if the cells claim less than that sentence, for example `with one writer`. */
+  readonly scope?: string
 }
 
 /** Tells whether a known bug is switched on. */

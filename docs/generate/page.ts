@@ -171,7 +171,9 @@ function tableText(model: Model, name: string, { about, source, rows, columns, e
   const computed = `\`${reproduceCommand({ model: model.name, table: name })}\` computes this table.`
   const origin = source === undefined ? [] : [`Source: ${sentence(source)}`]
   const head = [sentence(about), computed, ...origin].join(' ')
-  return `${head}\n\n${table(['', ...Object.keys(columns).map(escaped)], [['**property**', ...asked], ...words])}`
+  const scopes = Object.values(columns).map(({ scope = '' }) => escaped(scope))
+  const scopeRows = scopes.some((scope) => scope !== '') ? [['**scope**', ...scopes]] : []
+  return `${head}\n\n${table(['', ...Object.keys(columns).map(escaped)], [['**property**', ...asked], ...scopeRows, ...words])}`
 }
 
 /** The smallest and the largest instance that hold. */

@@ -12,6 +12,8 @@ type Scheme = 'modulo' | 'ring' | 'rendezvous' | 'range'
 const keys = ids(48)
 /** As many writes in a row should not meet at one node. */
 const burst = 12
+/** The default and the largest cluster. A search of up to 8 nodes includes every smaller cluster. */
+const sizes = [{ constants: { nodes: 4 } }, { constants: { nodes: 8 } }]
 
 export const partitioning: Model = defineModel({
   name: 'partitioning',
@@ -70,15 +72,19 @@ export const partitioning: Model = defineModel({
       about: 'What a change of nodes moves, and where keys go that rise with time',
       source: 'libmemcached and ketama; Dynamo (virtual nodes); the MongoDB manual on shard keys that rise',
       columns: {
-        'keys that move': { property: 'fewMove', words: { holds: 'few', violated: 'many' } },
-        'rising keys': { property: 'noHotSpot', words: { holds: 'spread', violated: 'hot spot' } },
+        'keys that move': { property: 'fewMove', variants: sizes, words: { holds: 'few', violated: 'many', differs: 'many with 8 nodes' } },
+        'rising keys': {
+          property: 'noHotSpot',
+          variants: sizes,
+          words: { holds: 'spread', violated: 'hot spot', differs: 'hot spot with 8 nodes' },
+        },
       },
       ...rowsOf({
         'modulo the number of nodes': [{ scheme: 'modulo' }, 'many', 'spread'],
-        'ring, 1 point a node': [{ points: 1 }, 'many', 'spread'],
+        'ring, 1 point a node': [{ points: 1 }, 'many', 'hot spot with 8 nodes'],
         'ring, 32 points a node': [{}, 'few', 'spread'],
         rendezvous: [{ scheme: 'rendezvous' }, 'few', 'spread'],
-        ranges: [{ scheme: 'range' }, 'few', 'hot spot'],
+        ranges: [{ scheme: 'range' }, 'many with 8 nodes', 'hot spot'],
       }),
     },
   },

@@ -22,8 +22,10 @@ const quorums: Readonly<Record<string, Variant>> = {
   'the same, repair before reads return': { constants: { nodes: 4, R: 2, W: 2, quorum: 'sloppy', crashes: 1, readRepair: 'sync' } },
 }
 
+const noStaleRead: Column = { property: 'freshReads', variants: [{ constants: { judge: 'freshness' } }], words: promise }
+
 const readPromises: Readonly<Record<string, Column>> = {
-  'no stale read': { property: 'freshReads', variants: [{ constants: { judge: 'freshness' } }], words: promise },
+  'no stale read': noStaleRead,
   'reads own writes': {
     property: 'readYourWrites',
     variants: [{ constants: { judge: 'sessions', writers: 1, writes: 3, context: true, readers: 0 } }],
@@ -67,7 +69,11 @@ const twoWriters: Table = {
     'clocks that agree, R = N, no repair': { constants: { ...two, R: 2, W: 1, readRepair: 'none' } },
     'clocks that are apart, R = N, no repair': { constants: { ...two, R: 2, W: 1, readRepair: 'none', skew: 2 } },
   },
-  columns: readPromises,
+  columns: {
+    ...readPromises,
+    // Without repair, a writer can read an unacknowledged version, and then get a timestamp that is not later than that version's.
+    'no stale read': { ...noStaleRead, scope: 'with writers that do not read first' },
+  },
   expect: {
     'clocks that agree': ['kept', 'kept', 'kept', 'kept'],
     'clocks that are apart': ['broken', 'broken', 'kept', 'broken'],
@@ -97,6 +103,7 @@ const versions: Table = {
   columns: {
     'writes one after the other are kept': {
       property: 'durability',
+      scope: 'with one writer, which reads before each write',
       variants: [{ constants: { writes: 2, context: true } }],
       words: promise,
     },
@@ -108,6 +115,7 @@ const versions: Table = {
     },
     'what is deleted stays so': {
       property: 'noResurrection',
+      scope: 'with one writer, which reads before each write',
       variants: [{ constants: { writes: 2, deletes: true, context: true, antiEntropy: true } }],
       words: promise,
     },
@@ -208,7 +216,12 @@ const faults: Table = {
       variants: [{ constants: { ...one, partitions: 1 } }],
       words: { holds: 'yes', violated: 'no' },
     },
-    'writes outlive a disk': { property: 'durability', variants: [{ constants: loss }], words: { holds: 'yes', violated: 'no' } },
+    'writes outlive a disk': {
+      property: 'durability',
+      scope: 'with one writer; last writer wins loses concurrent writes even without a fault',
+      variants: [{ constants: loss }],
+      words: { holds: 'yes', violated: 'no' },
+    },
   },
   expect: {
     'W = 1': ['yes', 'yes', 'yes', 'no'],

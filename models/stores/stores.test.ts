@@ -13,7 +13,7 @@ function words({ control, storage, replication, scope, failover, reads, standIns
   return [
     isCopied || (storage === 'synced' && !isReplaced) ? 'kept' : storage === 'memory' && failover === 'none' ? 'lost' : 'last',
     { memory: 'lost', flushed: 'last', synced: 'kept' }[storage],
-    reads === 'any' && replication !== 'sync' ? 'stale' : 'fresh',
+    { leader: 'fresh', quorum: 'regular', any: replication === 'sync' ? 'regular' : 'stale' }[reads],
     control === 'none' || (control === 'locks' && failover === 'peers') ? 'lost' : 'kept',
     { record: 'halves', group: 'grouped', all: 'whole' }[scope],
     !isFenced && writesAlone ? 'yes' : 'no',

@@ -9,26 +9,33 @@ function column(property: string, words: string, ...variants: NonNullable<Varian
   return { property, words: { holds, violated, differs }, variants: variants.map((constants) => ({ constants })) }
 }
 
+const scope = 'while nothing fails'
+/** In the model dynamo, a node that reaches no other node cannot fill a sloppy quorum. This model assumes that it reaches some. */
+const standInsReached = 'a store with stand-ins is assumed to reach some on both sides'
+
 const columns: Readonly<Record<string, Column>> = {
   'node fails': column('durable', 'kept lost last', { clients: 'w', fault: 'crash' }, { clients: 'w', fault: 'crash', isSettled: true }),
   'power fails': column('durable', 'kept lost last', { clients: 'w', fault: 'outage' }, { clients: 'w', fault: 'outage', isSettled: true }),
-  reads: column('linearizable', 'fresh stale', { clients: 'w r' }),
-  updates: column('noLostUpdate', 'kept lost', { clients: 'u u' }),
-  pairs: column('atomic', 'whole halves grouped', { clients: 't s' }, { clients: 't s', isApart: true }),
+  // With one read, linearizability is the same as regularity. It takes a second reader to see a new value and then an old one.
+  reads: { ...column('linearizable', 'fresh stale regular', { clients: 'w r' }, { clients: 'w r r' }), scope },
+  updates: { ...column('noLostUpdate', 'kept lost', { clients: 'u u' }), scope },
+  pairs: { ...column('atomic', 'whole halves grouped', { clients: 't s' }, { clients: 't s', isApart: true }), scope },
   'cut off: writes': column('minorityWrites', 'yes no', { clients: 'w', fault: 'cut' }),
   'cut off: reads': column('minorityReads', 'yes no', { clients: 'w', fault: 'cut' }),
   C: column('linearizable', 'C -', { clients: 'w r r', fault: 'cut' }),
-  A: column('available', 'A -', { clients: 'w', fault: 'cut' }),
+  A: { ...column('available', 'A -', { clients: 'w', fault: 'cut' }), scope: standInsReached },
 }
 
 /** What words mean that do not say it themselves; and the columns whose property says less than they do. */
 export const meanings: Readonly<Record<string, string>> = {
   last: 'only what was acknowledged last is lost',
+  regular:
+    'not linearizable: a read sees every acknowledged write, but during a write, one reader can see the new value and a later one the old',
   halves: 'a reader can see one of two records changed, and the other not',
   grouped: 'whole if both records are in one group',
-  updates: 'two clients that change a record by what it holds, each in one command, do not overwrite each other',
+  updates: `two clients that change a record by what it holds, each in one command, do not overwrite each other (${scope})`,
   C: 'consistent: all clients see the same, though a server is cut off',
-  A: 'available: every server takes writes and answers reads, though one is cut off',
+  A: `available: every server takes writes and answers reads, though one is cut off (${standInsReached})`,
 }
 
 /** @param systems by name, the settings of each in their usual order, and the words that are expected */
@@ -38,7 +45,7 @@ function table(about: string, source: string, systems: Readonly<Record<string, r
     const constants = Object.fromEntries(Object.keys(settings).map((setting, at) => [setting, values[at] ?? false]))
     return [name, [constants, ...words.split(' ')]]
   })
-  const legend = `last: ${meanings['last']}; grouped: ${meanings['grouped']}; C and A: though a server is cut off`
+  const legend = `last: ${meanings['last']}; regular: ${meanings['regular']}; grouped: ${meanings['grouped']}; C and A: though a server is cut off`
   return { about: `${about}; ${legend}`, source, columns, ...rowsOf(Object.fromEntries(rows)), isSlow: true }
 }
 
@@ -49,14 +56,14 @@ export const tables: Readonly<Record<string, Table>> = {
     {
       'Redis (CP)': ['serial flushed async group none leader', 'last last fresh kept grouped yes yes C -'],
       'MongoDB (CP)': ['locks flushed async record elected leader', 'last last fresh kept halves yes yes - -'],
-      'Dynamo (AP)': ['mvcc synced both record peers quorum stand-ins', 'kept kept fresh kept halves yes yes - A'],
+      'Dynamo (AP)': ['mvcc synced both record peers quorum stand-ins', 'kept kept regular kept halves yes yes - A'],
       'Cassandra (AP)': ['none flushed async record peers any', 'last last stale lost halves yes yes - A'],
       'HBase (CP)': ['locks flushed sync record fenced leader', 'kept last fresh kept halves no no C -'],
       'MySQL Cluster (CA)': ['locks flushed sync all fenced leader', 'kept last fresh kept whole no no C -'],
       'Scalaris (CP)': ['locks memory both all fenced leader', 'kept lost fresh kept whole no no C -'],
       'Tokyo Cabinet (AP)': ['locks flushed async record peers any', 'last last stale lost halves yes yes - A'],
       'Voldemort, 1 read and 1 write (AP)': ['mvcc flushed async record peers any', 'last last stale kept halves yes yes - A'],
-      'Riak (AP)': ['none flushed both record peers quorum stand-ins', 'kept last fresh lost halves yes yes - A'],
+      'Riak (AP)': ['none flushed both record peers quorum stand-ins', 'kept last regular lost halves yes yes - A'],
       Membrain: ['locks flushed sync record alone leader', 'kept last fresh kept halves yes yes - -'],
       Membase: ['locks flushed async record none leader', 'last last fresh kept halves yes yes C -'],
       'SimpleDB (AP)': ['none synced async record peers any', 'kept kept stale lost halves yes yes - A'],
@@ -82,14 +89,14 @@ export const tables: Readonly<Record<string, Table>> = {
       'Redis with Sentinel and WAIT 1': ['serial flushed both group elected leader', 'kept last fresh kept grouped no yes - -'],
       'MongoDB, w: majority': ['locks flushed both record elected leader', 'kept last fresh kept halves no yes - -'],
       'MongoDB, w: majority, j: true': ['locks synced both record elected leader', 'kept kept fresh kept halves no yes - -'],
-      'Cassandra, QUORUM': ['none flushed both record peers quorum', 'kept last fresh lost halves no no - -'],
-      'Riak, allow_mult': ['mvcc flushed both record peers quorum stand-ins', 'kept last fresh kept halves yes yes - A'],
-      'Voldemort, 2 reads and 2 writes': ['mvcc flushed both record peers quorum', 'kept last fresh kept halves no no - -'],
+      'Cassandra, QUORUM': ['none flushed both record peers quorum', 'kept last regular lost halves no no - -'],
+      'Riak, allow_mult': ['mvcc flushed both record peers quorum stand-ins', 'kept last regular kept halves yes yes - A'],
+      'Voldemort, 2 reads and 2 writes': ['mvcc flushed both record peers quorum', 'kept last regular kept halves no no - -'],
       'HBase, hsync': ['locks synced sync record fenced leader', 'kept kept fresh kept halves no no C -'],
       'HBase on Hadoop 0.20 without append': ['locks flushed async record fenced leader', 'last last fresh kept halves no no - -'],
       'Membase, as surveyed': ['locks synced sync record none leader', 'kept kept fresh kept halves yes yes C -'],
       'Membase, automatic failover': ['locks flushed async record elected leader', 'last last fresh kept halves yes yes - -'],
-      'VoltDB 6.3, reads anywhere': ['serial flushed sync all fenced any', 'kept last fresh kept whole no yes - -'],
+      'VoltDB 6.3, reads anywhere': ['serial flushed sync all fenced any', 'kept last regular kept whole no yes - -'],
       'VoltDB, partitions not detected': ['serial flushed sync all alone leader', 'kept last fresh kept whole yes yes - -'],
       'VoltDB, command log synced': ['serial synced sync all fenced leader', 'kept kept fresh kept whole no no C -'],
       'NuoDB, partitions not detected': ['mvcc synced sync all alone leader', 'kept kept fresh kept whole yes yes - -'],

@@ -17,6 +17,9 @@ function control(name: string, deadlocks = 'detection'): Variant {
   return { constants: { control: name, deadlocks } }
 }
 
+/** With a predicate read, a phantom can cause the same anomaly, also under repeatable read. */
+const itemReads = 'with reads of items only, not of predicates'
+
 /** The columns of Table 4. Of two workloads, one does without a cursor and one with it, or one reads rows again and one adds one. */
 const phenomena: Readonly<Record<string, Column>> = {
   'P0 dirty write': phenomenon('P0', 'dirty-write'),
@@ -25,7 +28,7 @@ const phenomena: Readonly<Record<string, Column>> = {
   'P4 lost update': phenomenon('P4', 'lost-update', 'lost-update-by-cursor'),
   'P2 fuzzy read': phenomenon('P2', 'fuzzy-read', 'fuzzy-read-by-cursor'),
   'P3 phantom': phenomenon('P3', 'phantom', 'phantom-constraint'),
-  'A5A read skew': phenomenon('A5A', 'read-skew', 'read-skew-by-cursor'),
+  'A5A read skew': { ...phenomenon('A5A', 'read-skew', 'read-skew-by-cursor'), scope: itemReads },
   'A5B write skew': phenomenon('A5B', 'write-skew', 'write-skew-by-cursor'),
 }
 
@@ -108,12 +111,12 @@ const costs: Table = {
   },
   columns: {
     serializable: { property: 'isolated', variants: on({ judge: 'serializable' }, ['chain']), words: isSo },
-    'lost increments': { property: 'P4', variants: on({ judge: 'phenomena' }, ['counter']), words: happens },
-    'read-only anomaly': { property: 'readOnlyAnomaly', variants: on({ judge: 'phenomena' }, ['read-only-anomaly']), words: happens },
+    'lost increments': { property: 'P4', scope: 'with increments that are one statement each', variants: on({ judge: 'phenomena' }, ['counter']), words: happens },
+    'read-only anomaly': { property: 'readOnlyAnomaly', scope: itemReads, variants: on({ judge: 'phenomena' }, ['read-only-anomaly']), words: happens },
     'long fork': { property: 'longFork', variants: on({ judge: 'phenomena' }, ['long-fork']), words: happens },
     deadlock: { property: 'noWaitCircle', variants: on({ judge: 'costs' }, ['crossing-updates']), words: happens },
     'reader waits for writer': { property: 'readersDoNotWait', variants: on({ judge: 'costs' }, ['read-skew']), words: happens },
-    'writer waits for reader': { property: 'writersDoNotWaitForReaders', variants: on({ judge: 'costs' }, ['fuzzy-read']), words: happens },
+    'writer waits for reader': { property: 'writersDoNotWaitForReaders', variants: on({ judge: 'costs' }, ['fuzzy-read', 'fuzzy-read-by-cursor']), words: happens },
     'aborts in vain': {
       property: 'noWastedAborts',
       variants: on({ judge: 'costs' }, ['dirty-write', 'crossing-updates', 'read-only-anomaly']),
@@ -125,7 +128,7 @@ const costs: Table = {
     'short write locks': ['no', 'no', 'yes', 'yes', 'no', 'no', 'no', 'no'],
     'read uncommitted': ['no', 'no', 'yes', 'yes', 'yes', 'no', 'no', 'no'],
     'read committed, locking': ['no', 'no', 'yes', 'yes', 'yes', 'yes', 'no', 'no'],
-    'cursor stability': ['no', 'no', 'yes', 'yes', 'yes', 'yes', 'no', 'no'],
+    'cursor stability': ['no', 'no', 'yes', 'yes', 'yes', 'yes', 'sometimes', 'no'],
     'repeatable read, locking': ['no', 'no', 'no', 'no', 'yes', 'yes', 'yes', 'no'],
     'two-phase locking, detection': ['yes', 'no', 'no', 'no', 'yes', 'yes', 'yes', 'no'],
     'two-phase locking, wait-die': ['yes', 'no', 'no', 'no', 'no', 'yes', 'yes', 'yes'],
@@ -144,7 +147,12 @@ const progress = { holds: 'commits in the end', violated: 'may starve' }
 const [ends, starves] = [progress.holds, progress.violated]
 
 function starvation(workload: WorkloadTextName): Column {
-  return { property: 'nobodyStarves', variants: on({ judge: 'progress' }, [workload]), words: progress }
+  return {
+    property: 'nobodyStarves',
+    scope: `in the workload ${workload} only`,
+    variants: on({ judge: 'progress' }, [workload]),
+    words: progress,
+  }
 }
 
 // biome-ignore format: one row a line
