@@ -82,8 +82,8 @@ export const defineCheck: Command = (command, io, end) => {
     .option('--no-symmetry', 'explore all states')
     .option('--workers <n>', 'threads for a large search, walks, tables or sweeps (default: the free cores)', whole(1))
     .option('--no-purity-check', 'skip the purity check: run each model function once, not twice, on a new input')
-    .option('--disk <folder>', 'keep a breadth-first search in this folder as it grows')
-    .addOption(new Option('--resume <folder>', 'go on with the search that --disk has kept, after whatever ended it').conflicts('disk'))
+    .option('--disk <folder>', 'save checkpoints of a breadth-first search in this directory')
+    .addOption(new Option('--resume <folder>', 'resume a search from its --disk checkpoint').conflicts('disk'))
     .optionsGroup('Many checks at once:')
     .option('--sweep <name=range>', 'check with each of these values of a constant, such as nodes=3..5 (repeatable)', collect)
     .option('--seeds <range>', 'take the walks with each of these seeds, such as 1..16')
@@ -236,20 +236,21 @@ async function runCheck(request: CheckRequest, { json = false, html, disk, resum
   const instance = checkedProgram(loaded.model, pick(request, checkOptionNames))
   requireOutputs(writes, [['model', loaded.file]], io.cwd)
   const folder = resume ?? disk
-  const keeping = folder === undefined ? null : await import('./kept-search.ts')
-  const kept = keeping?.keptSearch(resume === undefined ? '--disk' : '--resume', folder as string, io.cwd, { instance, loaded, request })
+  const checkpoints = folder === undefined ? null : await import('./checkpoint/checkpoint-dir.ts')
+  const flag = resume === undefined ? '--disk' : '--resume'
+  const checkpoint = checkpoints?.openCheckpoint(flag, folder as string, io.cwd, { instance, loaded, request })
   const printing = printingTo(io)
   if (!json) io.stdout.write(`${headerText(instance, strategyText(request), printing)}\n`)
-  if (!json && kept) io.stdout.write(`${kept.about}\n`)
+  if (!json && checkpoint) io.stdout.write(`${checkpoint.about}\n`)
 
   // Before the search, as whoever installs the package anew in the meantime must not lose the result.
   const saving = request.out === undefined ? null : await import('./trace-file.ts')
   const pages = html === undefined ? null : await import('../traces/html/index.ts')
-  const threads = workersFor(request, kept !== undefined)
-  const searched = await search(loaded.model, { ...request, threads, ...(kept && { journal: kept.journal }) }, json, io)
+  const threads = workersFor(request, checkpoint !== undefined)
+  const searched = await search(loaded.model, { ...request, threads, ...(checkpoint && { journal: checkpoint.journal }) }, json, io)
   const { minimal } = searched
   const replaced = findIneffectiveOptions({ kind: 'assignments', flag: '--set', values: set })
-  const result = { ...searched.result, warnings: [...searched.result.warnings, ...replaced, ...(kept?.warnings ?? [])] }
+  const result = { ...searched.result, warnings: [...searched.result.warnings, ...replaced, ...(checkpoint?.warnings ?? [])] }
   const { written, failure }: Saved = saving?.saveTraces(result, request.out, io, loaded) ?? { written: [] }
   if (json) io.stdout.write(`${JSON.stringify(result, null, 2)}\n`)
   else io.stdout.write(reportText(result, instance, { request, written, minimal, printing }))

@@ -134,7 +134,7 @@ Values == [f |-> f, s |-> s]`
 
   it('tells too few states apart for a search that is kept', () => {
     const model = specification(clock, `${given(12)} SPECIFICATION Spec VIEW Hands`)
-    expect(() => requireKeepable(program(model), {})).toThrow('only a search without VIEW Hands can be kept and gone on with')
+    expect(() => requireKeepable(program(model), {})).toThrow('--disk and --resume do not support VIEW Hands')
   })
 
   it('is not combined with SYMMETRY, as the result says', () => {
