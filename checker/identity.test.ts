@@ -220,6 +220,7 @@ describe('an error fails the check at its line even if the model catches it', ()
     ['then', 'for (const x of s.queue) s.queue.shift()', /shifts a fifo while iterating over it; use while/],
     ['then', 's.queue.shift().id++', /changes an argument or an element of a collection in place; change a copy/],
     ['then', 's.list.includes(s.other.copy)', /equal to an element but not the same object; compare by value/],
+    ['then', 's.list.owner = 1', /keeps only its elements; use a record/],
     ['then', 'id(-1)', /an id is a whole number/],
     ['then', 'this.c.sise', /unknown constant "sise"/],
     ['then', "this.bug('none')", /unknown bug "none"/],
@@ -231,6 +232,14 @@ describe('an error fails the check at its line even if the model catches it', ()
     const model = modelOf(`{ then() {}, ${part}(s) { try { ${code} } catch {} return true } }`)
     for (const memoize of [true, false]) expect(() => check(model, { memoize })).toThrow(message)
     if (!/this\./.test(code)) expect(() => check(model)).toThrow(/^\/models\/user\.js:1:\d+: /)
+  })
+
+  it('even if only a late state changes an element', () => {
+    const lists = Array.from({ length: 100 }, (_, id) => [{ id }])
+    const then = compile('(s) => { try { if (s.list[0].id === 90) s.queue.shift().id++ } catch {} }')
+    const base = modelOf('{ then() {} }', undefined, lists)
+    const model = { ...base, spec: { ...base.spec, actions: (on: Untyped) => ({ go: on.action({ then }) }) } }
+    expect(() => check(model, { maxViolations: 999 })).toThrow(/changes an argument or an element/)
   })
 
   it('in the interpreter too', () => {

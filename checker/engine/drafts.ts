@@ -255,6 +255,8 @@ class Part extends View {
 
   /** What was there does not matter: whether a step changes the state is found out when its effect is known. */
   protected write(key: string, value: unknown): void {
+    if (this.isArray && key !== 'length' && Number.isNaN(Number(key)))
+      fail('not-plain-data', `assigns "${key}" of an array, which keeps only its elements; use a record for named members`)
     this.#noteAssigned(key)
     Reflect.set(this.copy, key, this.drafts.partOf(value)?.copy ?? value)
   }

@@ -58,7 +58,8 @@ export class Machine {
       answer: (slot, query, argument, value) => this.values.answer(slot, query, argument, value),
       sameBefore: (slot, value, part) => this.values.sameBefore(slot, value, part),
     })
-    this.memo = { trie: new Trie(), front: new Trie(), probes, tracker: new Tracker(this.values, probes), checkPurity, runs: 0 }
+    const tracker = new Tracker(this.values, probes)
+    this.memo = { trie: new Trie(), front: new Trie(), probes, tracker, checkPurity, hasCatch: hasCatch(given), runs: 0 }
     this.actions = new ActionTable(this, memoize)
     this.successors = new Successors(this, this.actions, memoize, (trie) => this.lookup(trie))
   }
@@ -129,4 +130,9 @@ export class Machine {
     this.values.fresh = false
     if (this.values.needsMoreBits()) for (const lookup of this.#lookups) lookup.adapt()
   }
+}
+
+function hasCatch({ model: { spec }, actions }: Program): boolean {
+  const functions = [spec.actions, spec.properties, ...actions.flatMap(({ when, then }) => [when, then])]
+  return functions.some((source) => /\bcatch\s*[({]/.test(String(source)))
 }

@@ -17,6 +17,8 @@ export interface MemoContext {
   readonly probes: Probes
   readonly tracker: Tracker
   readonly checkPurity: boolean
+  /** Whether the model's code visibly catches errors. Every input is then checked for writes to frozen objects, not only a sample. */
+  readonly hasCatch: boolean
   /** How often functions of the model ran. */
   runs: number
 }
@@ -166,7 +168,7 @@ export class MemoizedFunction<T> {
 
   #observe(state: Int32Array, twice: boolean): T {
     const { tracker } = this.#memo
-    if (twice && (!this.#isWatched || this.#useful.isEarly)) {
+    if (this.#memo.hasCatch || (twice && (!this.#isWatched || this.#useful.isEarly))) {
       this.#isWatched = true
       const error = this.#watch(state)
       // In an ordinary run these objects are frozen, and the model may catch the TypeError or, in sloppy mode, not even get one.

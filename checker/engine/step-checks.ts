@@ -133,7 +133,7 @@ function stepCheck(
   }
   const probes = new Probes({ slots: 2, domainOf: () => 0, termOf: (_, id) => known.termOf(member, id), sameBefore: () => -1, ...values })
   const tracker = new Tracker(values, probes, memo.tracker.missing, after)
-  const own: MemoContext = { trie: new Trie(), front: new Trie(), probes, tracker, checkPurity: memo.checkPurity, runs: 0 }
+  const own: MemoContext = { ...memo, trie: new Trie(), front: new Trie(), probes, tracker, runs: 0 }
   const run = (): Judgement => {
     memo.runs++
     return requireJudgement(property.check(tracker.get(before), tracker.get(after)), 'step')

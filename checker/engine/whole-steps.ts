@@ -53,7 +53,7 @@ export class WholeSteps {
       ...seen,
     })
     const tracker = new Tracker(seen, this.#probes, memo.tracker.missing, count)
-    const own: MemoContext = { trie: new Trie(), front: new Trie(), probes: this.#probes, tracker, checkPurity: memo.checkPurity, runs: 0 }
+    const own: MemoContext = { ...memo, trie: new Trie(), front: new Trie(), probes: this.#probes, tracker, runs: 0 }
     const later = shifted(tracker, count)
     this.#judging = (what, check) => {
       const run = (): Judgement => {

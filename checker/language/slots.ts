@@ -118,6 +118,8 @@ type ArrayReads =
   | 'values'
   | typeof Symbol.iterator
 
+type ListReads<T> = Pick<readonly T[], Extract<ArrayReads, keyof (readonly T[])>> & { readonly [index: number]: T }
+
 interface Counted<T> {
   /** Of how many members this is true. */
   count(test: (member: T, index: number) => boolean): number
@@ -144,7 +146,7 @@ export interface Searchable<T> {
 /** Of a union, the members that can have these fields. */
 export type Matching<T, P> = T extends unknown ? (P extends Pattern<T> ? T : never) : never
 
-export interface BagView<T> extends Iterable<T>, Searchable<T> {
+export interface BagView<T> extends ListReads<T>, Searchable<T> {
   readonly size: number
   has(element: T): boolean
   count(element: T): number
@@ -153,7 +155,7 @@ export interface BagDraft<T> extends BagView<T> {
   add(element: T): void
   remove(element: T): void
 }
-export interface FifoView<T> extends Iterable<T> {
+export interface FifoView<T> extends ListReads<T> {
   readonly length: number
   /** The element at the front, if any. */
   readonly first: T | undefined

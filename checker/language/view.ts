@@ -21,12 +21,16 @@ class RecordTarget {
   }
 }
 
+/** After `Object.freeze`, `seal` or `preventExtensions`, the invariants of proxies require that the target mirrors all members. */
+function isMirrored(target: object): boolean {
+  return !Object.isExtensible(target)
+}
+
 export abstract class View implements ProxyHandler<object> {
+  // `declare` and no private members: V8 initializes the fields of a class with this many subclasses on a slow path.
   /** The object that model functions receive. */
-  readonly proxy: object
-  readonly isArray: boolean
-  /** After `Object.freeze`, `seal` or `preventExtensions`, the invariants of proxies require that the target mirrors all members. */
-  #isMirrored = false
+  declare readonly proxy: object
+  declare readonly isArray: boolean
 
   constructor(isArray: boolean) {
     this.isArray = isArray
@@ -57,11 +61,7 @@ export abstract class View implements ProxyHandler<object> {
   }
 
   protected readSymbol(key: symbol): unknown {
-    return Reflect.get(this.#prototype, key)
-  }
-
-  get #prototype(): object {
-    return this.isArray ? Array.prototype : Object.prototype
+    return Reflect.get(this.getPrototypeOf(), key)
   }
 
   get(_: object, key: string | symbol): unknown {
@@ -71,7 +71,7 @@ export abstract class View implements ProxyHandler<object> {
   }
 
   has(_: object, key: string | symbol): boolean {
-    return (typeof key === 'string' && this.owns(key)) || key in this.#prototype
+    return (typeof key === 'string' && this.owns(key)) || key in this.getPrototypeOf()
   }
 
   ownKeys(): string[] {
@@ -80,13 +80,13 @@ export abstract class View implements ProxyHandler<object> {
 
   getOwnPropertyDescriptor(target: object, key: string | symbol): PropertyDescriptor | undefined {
     if (typeof key === 'symbol' || !this.owns(key)) return undefined
-    if (this.#isMirrored) return Reflect.getOwnPropertyDescriptor(target, key)
+    if (isMirrored(target)) return Reflect.getOwnPropertyDescriptor(target, key)
     const isMember = !this.isArray || key !== 'length'
     return { value: this.read(key), writable: true, enumerable: isMember, configurable: isMember }
   }
 
   getPrototypeOf(): object {
-    return this.#prototype
+    return this.isArray ? Array.prototype : Object.prototype
   }
 
   setPrototypeOf(): boolean {
@@ -95,14 +95,14 @@ export abstract class View implements ProxyHandler<object> {
 
   set(target: object, key: string | symbol, value: unknown): boolean {
     if (typeof key === 'symbol') fail('not-plain-data', `assigns the key ${String(key)} in the state; use a string as the key`)
-    if (this.#isMirrored && !Reflect.set(target, key, value)) return false
+    if (isMirrored(target) && !Reflect.set(target, key, value)) return false
     this.write(key, value)
     return true
   }
 
   deleteProperty(target: object, key: string | symbol): boolean {
     if (typeof key === 'symbol') return true
-    if ((this.isArray && key === 'length') || (this.#isMirrored && !Reflect.deleteProperty(target, key))) return false
+    if ((this.isArray && key === 'length') || (isMirrored(target) && !Reflect.deleteProperty(target, key))) return false
     this.remove(key)
     return true
   }
@@ -110,7 +110,7 @@ export abstract class View implements ProxyHandler<object> {
   defineProperty(target: object, key: string | symbol, descriptor: PropertyDescriptor): boolean {
     const { enumerable, configurable, writable } = descriptor
     const hasValue = 'value' in descriptor
-    if (this.#isMirrored && !hasValue && !('get' in descriptor || 'set' in descriptor) && enumerable === undefined)
+    if (isMirrored(target) && !hasValue && !('get' in descriptor || 'set' in descriptor) && enumerable === undefined)
       return Reflect.defineProperty(target, key, descriptor)
     if (hasValue && configurable !== false && writable !== false && (enumerable ?? this.has(target, key)))
       return this.set(target, key, descriptor.value)
@@ -118,10 +118,9 @@ export abstract class View implements ProxyHandler<object> {
   }
 
   preventExtensions(target: object): boolean {
-    if (this.#isMirrored) return true
+    if (isMirrored(target)) return true
     for (const key of this.keys()) Reflect.defineProperty(target, key, this.getOwnPropertyDescriptor(target, key) as PropertyDescriptor)
-    Object.setPrototypeOf(target, this.#prototype)
-    this.#isMirrored = true
+    Object.setPrototypeOf(target, this.getPrototypeOf())
     return Reflect.preventExtensions(target)
   }
 }
