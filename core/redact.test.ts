@@ -66,6 +66,10 @@ describe('redactText', () => {
     expect(redactText(`${url} or ${JSON.stringify(url)}`, [`--queue=${url}`])).toBe('redis://ada@db or "redis://ada@db"')
   })
 
+  it.each(['tokens=3', 'bypass=true', 'C:\\models\\@team\\lock.ts'])('keeps the argument %s, which is not an address', (argument) => {
+    expect(redactText(`invalid: ${argument}`, [argument])).toBe(`invalid: ${argument}`)
+  })
+
   it('keeps the placeholders of usage messages', () => {
     const usage = 'use redis://USER:PASSWORD@HOST or redis://HOST:PORT'
     expect(redactText(usage)).toBe(usage)

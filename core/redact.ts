@@ -13,10 +13,15 @@ const beforeQuery = /^(?:.*?@)??(?:\[[^\]]*\]|[^:/?@]*)(?::\d*)?(?:\/[^?@]*)?(?=
 /** A libpq `keyword = value` pair; the value may be quoted. */
 const keywordPair = /(^|\s+)(\w+)\s*=\s*(?:'(?:\\.|[^'\\])*'?|(?:\\.|\S)*)/gs
 
+/** Narrower than `secretName`, because an argument such as `--set tokens=3` looks like a keyword string too. */
+const secretKeyword = /^(?:(?:ssl)?password|pwd|oauth_client_secret)$/i
+
+const windowsPath = /^[a-z]:(?:\\|\/(?!\/))/i
+
 /** Returns a connection string without its password and secret parameters. Everything else stays, so the result can be used in a command. */
 export function redactUrl(url: string): string {
   if (/^\s*\w+\s*=/.test(url) && !/^\S*:\/\//.test(url))
-    return url.replace(keywordPair, (pair, _space, name: string) => (secretName.test(name) ? '' : pair)).trim()
+    return url.replace(keywordPair, (pair, _space, name: string) => (secretKeyword.test(name) ? '' : pair)).trim()
   const { scheme, address, query } = splitUrl(url)
   return `${scheme}${redactAddress(address, scheme !== '')}${redactQuery(query)}`
 }
@@ -30,7 +35,7 @@ export function redactText(text: string, sources: readonly string[] = []): strin
   let redacted = text
   for (const source of sources.map((argument) => argument.replace(/^--?[\w-]+=/, ''))) {
     const safe = redactUrl(source)
-    if (safe === source.trim()) continue
+    if (safe.trim() === source.trim() || windowsPath.test(source)) continue
     redacted = redacted.replaceAll(source, () => safe).replaceAll(escapeJson(source), () => escapeJson(safe))
   }
   return redacted.replace(/(?<![a-z0-9+.-])([a-z][a-z0-9+.-]*:\/\/\S+?)(?=['"`),.;:]*(?:\s|$))/gi, (url) =>

@@ -5,12 +5,12 @@ import { fuzz } from '../../fuzz/fuzz.ts'
 import { ReadyTarget } from '../ready-target.ts'
 import { ServerSandbox } from '../servers/workplace.ts'
 import { targetNamed } from '../targets.ts'
-import { lockTrace, replayOnUrl, transactionTraces } from '../testing/user-servers.ts'
+import { lockTrace, lostUpdateTrace, replayOnUrl } from '../testing/user-servers.ts'
 import { RedisConnection, RedisServer, redisProgram, redisRemedy } from './redis-server.ts'
 
 const program = redisProgram()
 const locks = lockTrace()
-const { lostUpdate } = transactionTraces()
+const lostUpdate = lostUpdateTrace()
 
 describe.skipIf(program === null)(`a user's Redis${program === null ? ` (skipped: ${redisRemedy})` : ''}`, () => {
   let sandbox: ServerSandbox

@@ -1,6 +1,6 @@
 import { createServer, type Socket } from 'node:net'
 import { expect, it } from 'vitest'
-import { lockTrace, replayOnUrl, transactionTraces } from '../testing/user-servers.ts'
+import { lockTrace, lostUpdateTrace, replayOnUrl } from '../testing/user-servers.ts'
 import { reservePort } from './ports.ts'
 
 it('every target gives up on a server that accepts connections but never responds', async () => {
@@ -8,7 +8,7 @@ it('every target gives up on a server that accepts connections but never respond
   const server = createServer((socket) => sockets.push(socket.on('error', () => {})))
   const { port, release } = await reservePort()
   await new Promise<void>((listening) => server.listen(port, '127.0.0.1', listening))
-  const [locks, { lostUpdate }] = [lockTrace(), transactionTraces()]
+  const [locks, lostUpdate] = [lockTrace(), lostUpdateTrace()]
   const errors = await Promise.all(
     [
       replayOnUrl('postgres', lostUpdate, { url: `postgres://ada:s3cret@127.0.0.1:${port}` }),

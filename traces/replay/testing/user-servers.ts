@@ -7,7 +7,7 @@ import { ReadyTarget } from '../ready-target.ts'
 import { replayOn } from '../replayer.ts'
 import { targetNamed } from '../targets.ts'
 
-export function findTrace(model: Model, property: string, constants: Readonly<Record<string, unknown>>, bug?: string): Replay {
+function findTrace(model: Model, property: string, constants: Readonly<Record<string, unknown>>, bug?: string): Replay {
   const bugs = bug === undefined ? [] : [bug]
   const options = { constants: { ...model.bugs[bug ?? '']?.constants, ...constants }, bugs, properties: [property] }
   const [violation] = check(model, options).violations
@@ -18,11 +18,15 @@ export function findTrace(model: Model, property: string, constants: Readonly<Re
 export function transactionTraces(): Readonly<Record<'lostUpdate' | 'dirtyWrite' | 'deadlock' | 'lockTimeout', Replay>> {
   const blocked = { control: 'snapshot-first-updater-wins', workload: 'blocked-write', deadlocks: 'timeout' }
   return {
-    lostUpdate: findTrace(transactions, 'isolated', { control: 'mvcc-read-committed', workload: 'lost-update', judge: 'serializable' }),
+    lostUpdate: lostUpdateTrace(),
     dirtyWrite: findTrace(transactions, 'isolated', {}, 'writers-do-not-wait'),
     deadlock: findTrace(transactions, 'noWaitCircle', { workload: 'crossing-updates', judge: 'costs' }),
     lockTimeout: findTrace(transactions, 'isolated', blocked, 'timeout-aborts-statement-only'),
   }
+}
+
+export function lostUpdateTrace(): Replay {
+  return findTrace(transactions, 'isolated', { control: 'mvcc-read-committed', workload: 'lost-update', judge: 'serializable' })
 }
 
 export function lockTrace(): Replay {
