@@ -4,7 +4,7 @@ import { LockAdapter } from '../locks/lock-adapter.ts'
 import { lockPlan } from '../locks/lock-plan.ts'
 import { openInWorkplace, refuseToKeep, type Target } from '../target.ts'
 import { RedisLock } from './redis-lock.ts'
-import { keysOf, redisFor, redisProgram, redisRemedy } from './redis-server.ts'
+import { describeKeys, keysOf, redisFor, redisProgram, redisRemedy } from './redis-server.ts'
 
 const [single, fenced, redlock] = ['SET NX PX', 'SET NX PX with fencing token', 'Redlock'] as const
 
@@ -26,6 +26,6 @@ export const redisLockTarget: Target = {
       const servers = [address]
       while (level === redlock && servers.length < 5) servers.push((await redisFor(options, workplace)).address)
       const lock = new RedisLock(servers, { level, root: keysOf(name), isFenced: level === fenced, keep })
-      return { adapter: new LockAdapter(lock), where: `keys ${keysOf(name)}*`, warnings }
+      return { adapter: new LockAdapter(lock), where: describeKeys(name, options), warnings }
     }),
 }

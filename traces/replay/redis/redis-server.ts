@@ -196,6 +196,12 @@ export interface RedisPlace {
   readonly warnings: readonly string[]
 }
 
+/** The keys of a run, for messages. Includes the `keyPrefix` of the URL, which ioredis adds to every key. */
+export function describeKeys(run: string, { url }: TargetOptions): string {
+  const prefix = url === undefined ? '' : (parseRedisUrl(url).options.keyPrefix ?? '')
+  return `keys ${prefix}${keysOf(run)}*`
+}
+
 /** Checks that the server given with --target is usable, or starts a private one. */
 export async function redisFor({ url }: TargetOptions, workplace: () => ServerSandbox): Promise<RedisPlace> {
   if (url === undefined)

@@ -2,7 +2,7 @@
 import { consumerPlan } from '../queues/consumer-plan.ts'
 import { sqsPlan } from '../queues/sqs-plan.ts'
 import { openInWorkplace, refuseToKeep, type Target } from '../target.ts'
-import { keysOf, redisFor, redisProgram, redisRemedy } from './redis-server.ts'
+import { describeKeys, keysOf, redisFor, redisProgram, redisRemedy } from './redis-server.ts'
 import { RedisStream, streamLevels } from './redis-stream.ts'
 
 export const redisStreamTarget: Target = {
@@ -19,6 +19,6 @@ export const redisStreamTarget: Target = {
       const { keep = false } = options
       const level = streamLevels.find((one) => one === options.level) ?? streamLevels[0]
       const { address, warnings } = await redisFor(options, workplace)
-      return { adapter: new RedisStream(address, { level, root: keysOf(name), keep }), where: `keys ${keysOf(name)}*`, warnings }
+      return { adapter: new RedisStream(address, { level, root: keysOf(name), keep }), where: describeKeys(name, options), warnings }
     }),
 }

@@ -1,7 +1,7 @@
 /** Transactions in Redis, for traces of transactions. */
 import { openInWorkplace, refuseToKeep, type Target } from '../target.ts'
 import { transactionsPlan } from '../transactions/plan.ts'
-import { keysOf, redisFor, redisProgram, redisRemedy } from './redis-server.ts'
+import { describeKeys, keysOf, redisFor, redisProgram, redisRemedy } from './redis-server.ts'
 import { RedisTransactions, transactionLevels } from './redis-transactions.ts'
 
 export const redisTransactionsTarget: Target = {
@@ -18,6 +18,6 @@ export const redisTransactionsTarget: Target = {
       const { keep = false } = options
       const level = transactionLevels.find((one) => one === options.level) ?? transactionLevels[0]
       const { address, warnings } = await redisFor(options, workplace)
-      return { adapter: new RedisTransactions(address, { level, root: keysOf(name), keep }), where: `keys ${keysOf(name)}*`, warnings }
+      return { adapter: new RedisTransactions(address, { level, root: keysOf(name), keep }), where: describeKeys(name, options), warnings }
     }),
 }
