@@ -188,7 +188,13 @@ async function sweep(request: CheckRequest, flags: Flags, io: Io): Promise<numbe
   if (html !== undefined) throw new UserError('bad-option', '--html is for one check; save the counterexample with --out, and show it')
   if (disk !== undefined || resume !== undefined) throw new UserError('bad-option', '--disk and --resume are for one check; remove them')
   const [{ requestsOf }, { checkAll }] = await Promise.all([import('./sweep/requests.ts'), import('./sweep/sweep.ts')])
-  return checkAll(requestsOf(request, range), { json, failFast, runnerFor: await runners(flags, io) }, io)
+  const requests = requestsOf(request, range)
+  const warnings = [
+    ...findIneffectiveOptions({ kind: 'assignments', flag: '--set', values: flags.set ?? [] }),
+    ...findIneffectiveOptions({ kind: 'assignments', flag: '--sweep', values: flags.sweep ?? [] }),
+    ...findIneffectiveOptions({ kind: 'sweep', options: flags, checks: requests.length }),
+  ]
+  return checkAll(requests, { json, failFast, warnings, runnerFor: await runners(flags, io) }, io)
 }
 
 /** Where checks run that do not wait for each other. */
