@@ -107,9 +107,15 @@ const versions: Table = {
       variants: [{ constants: { writes: 2, context: true } }],
       words: promise,
     },
-    'concurrent writes are kept': { property: 'durability', variants: [{ constants: { writers: 2 } }], words: promise },
+    'concurrent writes are kept': {
+      property: 'durability',
+      scope: 'without deletions',
+      variants: [{ constants: { writers: 2 } }],
+      words: promise,
+    },
     'what is read, changed and written back is kept': {
       property: 'durability',
+      scope: 'without deletions',
       variants: [{ constants: { writers: 2, context: true } }],
       words: promise,
     },

@@ -65,6 +65,7 @@ const headings: Readonly<Record<string, Restriction>> = {
 const scopes: Readonly<Record<string, Restriction>> = {
   'while nothing fails': ({ fault }) => fault === 'none',
   'a store with stand-ins is assumed to reach some on both sides': () => true,
+  'without deletions': ({ deletes }) => deletes === false,
   'with writers that do not read first': ({ context }) => context === false,
   'with one writer, which reads before each write': (constants) => hasOneWriter(constants) && constants['context'] === true,
   'with one writer; last writer wins loses concurrent writes even without a fault': hasOneWriter,
