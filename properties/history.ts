@@ -3,7 +3,8 @@
  * process and completes at most once; one that ends in `info` may have happened, may happen later, or never.
  */
 import { HistoryError } from '../core/history-error.ts'
-import type { Value } from '../core/value.ts'
+import { showValue, type Value } from '../core/value.ts'
+import { classifyField, isFailure } from './outcome-fields.ts'
 
 /** The end of an operation: it happened, it did not, or nobody knows. */
 export type Completion = 'ok' | 'fail' | 'info'
@@ -22,6 +23,12 @@ export interface HistoryEvent<V = unknown> {
   readonly key?: Value
   /** Nanoseconds since the start of the run. */
   readonly time?: number
+  /**
+   * Whether a completion reports what the client observed of the object; if absent, the reading of the history decides. With `ok`, true
+   * means that the value is a real result even if it is null or equals the argument. With `fail`, false means that the request never
+   * reached the object.
+   */
+  readonly observed?: boolean
 }
 
 export type History<V = unknown> = readonly HistoryEvent<V>[]
@@ -65,7 +72,7 @@ export function operations<V>(history: History<V>): HistoryOperation<V>[] {
 
 /**
  * Events that a program has made itself are read as strictly as those of files.
- * @throws HistoryError `history-events` for an unknown type, and for a result under another name
+ * @throws HistoryError `history-events` for an unknown type, a result under another name, and an `ok` with a field that reports a failure
  */
 export function requireEvent(event: HistoryEvent): void {
   const { type, value } = event
@@ -73,6 +80,24 @@ export function requireEvent(event: HistoryEvent): void {
     throw misplaced(event, `its type is ${JSON.stringify(type)}; expected ${types.slice(0, -1).join(', ')} or info`)
   const other = value === undefined ? Object.keys(event).find((name) => results.test(name)) : undefined
   if (other !== undefined) throw misplaced(event, `it has no value, but ${JSON.stringify(other)}; rename that to value`)
+  if (type !== 'ok') return
+  for (const name in event) {
+    if (isEventField(name)) continue
+    const field = (event as unknown as Record<string, Value | undefined>)[name] ?? null
+    const signal = classifyField(name, field)
+    if (signal !== null && isFailure(signal)) throw misplaced(event, describeFailedOk(name, field))
+  }
+}
+
+export function isEventField(name: string): boolean {
+  return eventFields.has(name)
+}
+
+const eventFields: ReadonlySet<string> = new Set(['index', 'process', 'type', 'f', 'value', 'key', 'time', 'observed'])
+
+export function describeFailedOk(name: string, value: Value): string {
+  const remedy = 'use the type fail if the operation certainly had no effect, otherwise info'
+  return `the type is ok, but the field ${JSON.stringify(name)} (${showValue(value, 40)}) reports a failure; ${remedy}`
 }
 
 const types = ['invoke', 'ok', 'fail', 'info']

@@ -152,6 +152,7 @@ export function consistent<S extends Value, C extends Commands>(
   const holding = new Set<string>()
   const tried = { programs: 0, whole: 0, interleavings: 0 }
   let hasAnswered = false
+  const reads: ReadTally = { hasSucceeded: false, failure: null }
   const property = fc.asyncProperty(programs(commands, optionsIn(options, shapeNames)), async (program) => {
     let [runs, steps] = [0, 0]
     const isSpent = (): boolean => isLimited && steps >= stepsMax
@@ -167,7 +168,7 @@ export function consistent<S extends Value, C extends Commands>(
         runs++
         steps += run.steps.length
         hasAnswered ||= run.history.some(({ type }) => type !== 'invoke')
-        const problem = problemIn(run, level, spec, options, holding)
+        const problem = problemIn(run, level, spec, options, holding, reads)
         if (problem === null) return null
         const again = await attemptProgram(program, steered(repeated), system, options)
         return new Error(`${problem}\n${interleavingText(run, program, isSame(run, again))}`, { cause: run.failures[0] })
@@ -181,8 +182,16 @@ export function consistent<S extends Value, C extends Commands>(
     if (failure !== null) throw failure
     if (!hasAnswered && tried.programs >= silentMax)
       throw new Error(`nothing was checked: in ${tried.programs} programs, no operation has ended; does the system ever answer?`)
+    if (reads.failure !== null && !reads.hasSucceeded && tried.programs >= silentMax)
+      throw new Error(`nothing was checked: in ${tried.programs} programs, ${reads.failure}`)
   })
   return Object.assign(property, { tried })
+}
+
+/** One program may have no successful read, but a property in which no read ever succeeds checks nothing. */
+interface ReadTally {
+  hasSucceeded: boolean
+  failure: string | null
 }
 
 type Attempt = Awaited<ReturnType<typeof attemptProgram>>
@@ -194,6 +203,7 @@ function problemIn<S extends Value>(
   spec: Spec<S>,
   options: ConcurrentOptions<Commands>,
   holding: Set<string>,
+  reads: ReadTally,
 ): string | null {
   if (failures.length > 0) return `✗ an operation throws: ${String(failures[0])}\n`
   const stuck = options.mayBlock ? undefined : operations(history).find(({ completion }) => completion === null)?.invocation
@@ -205,7 +215,9 @@ function problemIn<S extends Value>(
   // Most interleavings of a program look the same to its clients.
   const seen = spec.timed || level !== 'linearizable' ? null : precedenceIn(history)
   if (seen !== null && holding.has(seen)) return null
-  const { verdict, isEmpty, text, save } = consistency(history, level, spec, optionsIn(options, consistencyOptionNames))
+  const { verdict, isEmpty, hasRead, vacuity, text, save } = consistency(history, level, spec, optionsIn(options, consistencyOptionNames))
+  reads.hasSucceeded ||= hasRead
+  reads.failure ??= vacuity
   // Programs may be so small that nothing completes.
   if (verdict !== 'holds' && !isEmpty) return `${text()}${save()}`
   if (seen !== null) holding.add(seen)

@@ -64,16 +64,21 @@ interface Matched {
 /** `expect(model).toHold(options)` */
 export function toHold(this: unknown, model: unknown, options: CheckOptions = {}): Matched {
   const result = check(requireModel(model), options)
-  // A test that passes shows no summary.
-  for (const field of result.misspelt) console.warn(`${requireModel(model).name}: misspelt? ${field}`)
+  printWarnings(requireModel(model).name, result.warnings)
   return { pass: passes(this, result.verdict, 'holds'), message: () => told(requireModel(model), result) }
 }
 
 /** `expect(model).toBreak(property, options)` */
 export function toBreak(this: unknown, model: unknown, property: string, options: CheckOptions = {}): Matched {
   const result = check(requireModel(model), { ...options, properties: [property] })
+  printWarnings(requireModel(model).name, result.warnings)
   const { verdict = 'inconclusive' } = result.properties[property] ?? {}
   return { pass: passes(this, verdict, 'violated'), message: () => told(requireModel(model), result) }
+}
+
+/** A test that passes shows no message, so warnings go to the console. */
+function printWarnings(subject: string, warnings: readonly string[]): void {
+  for (const warning of warnings) console.warn(`${subject}: warning: ${warning}`)
 }
 
 /** An inconclusive check fails with `.not`, too. */
@@ -84,6 +89,7 @@ function passes(matcher: unknown, verdict: Verdict, wanted: Verdict): boolean {
 /** `expect(log).toBeExplainedBy(model, options)` */
 export function toBeExplainedBy(this: MatcherState, log: unknown, model: Model, options: ValidateOptions = {}): Matched {
   if (!Array.isArray(log)) throw new TypeError('expected a list of events, such as { action, args, state }')
+  if (log.length === 0) throw new TypeError('the log is empty, so there is nothing to check; log the events of the tested run')
   const validation = validate(requireModel(model), log as readonly LogEvent[], options)
   // Vitest leaves it undefined where there is no `.not`; an inconclusive search fails both ways.
   const pass = validation.verdict === 'explained' || (validation.verdict === 'inconclusive' && this.isNot === true)
@@ -161,12 +167,15 @@ expect.extend({
   toKeepInvariant,
 })
 
-/** An unknown is neither: it fails both ways, as does a level that says nothing of such operations. */
-function outcome({ isNot }: MatcherState, level: string, { verdict, text, save }: JudgedRecording): Matched {
-  // Vitest leaves it undefined where there is no `.not`.
+/** A verdict that is unknown, does not apply, or holds only because every read failed, fails both the matcher and its `.not`. */
+function outcome({ isNot }: MatcherState, level: string, { verdict, text, save, warnings, vacuity }: JudgedRecording): Matched {
+  // Vitest leaves it undefined if there is no `.not`.
   const negated = isNot === true
-  const pass = verdict === 'holds' || (verdict !== 'violated' && negated)
+  const isVacuous = verdict === 'holds' && vacuity !== null
+  const pass = isVacuous ? negated : verdict === 'holds' || (verdict !== 'violated' && negated)
   const saved = pass === negated ? save() : ''
+  if (isVacuous) return { pass, message: () => `nothing was checked, because ${vacuity}; await the calls, or fix their errors\n${saved}` }
+  printWarnings(level, warnings)
   const expected = verdict === 'holds' ? `expected a history that does not satisfy ${level}, but this one does\n` : ''
   return { pass, message: () => `${expected}${text()}${saved}` }
 }

@@ -6,10 +6,11 @@ import { isolationLevels } from '../../properties/isolation/lattice.ts'
 import { workloads } from '../../properties/isolation/workloads/index.ts'
 import { levelNames } from '../../properties/levels/names.ts'
 import { nanosecondsIn } from '../../traces/histories/formats/time-unit.ts'
+import { describeUnusedOptions } from '../../traces/histories/reading/history-files.ts'
 import { historyKind } from '../../traces/histories/reading/history-kind.ts'
 import type { AnyVerdict, TransactionModel, VerifyFileOptions, VerifyTransactionsOptions } from '../../traces/index.ts'
 import { loadSpec } from './load-spec.ts'
-import { flagOf, type VerifyFlags } from './options.ts'
+import { defaultTime, flagOf, type VerifyFlags } from './options.ts'
 
 export const workloadNames = Object.keys(workloads) as WorkloadName[]
 
@@ -28,8 +29,28 @@ export async function specOf(flags: VerifyFlags, cwd: string): Promise<Spec | un
 }
 
 export async function checkHistory(source: HistorySource, flags: VerifyFlags, spec: Spec | undefined): Promise<AnyVerdict> {
-  if (isOfWorkload(flags)) return checkInvariant(source, flags)
-  return hasTransactions(source, flags) ? checkTransactions(source, flags) : checkOperations(source, flags, spec)
+  const found = await (isOfWorkload(flags)
+    ? checkInvariant(source, flags)
+    : hasTransactions(source, flags)
+      ? checkTransactions(source, flags)
+      : checkOperations(source, flags, spec))
+  return { ...found, warnings: [...found.warnings, ...describeUnusedFlags(source, flags, found)] }
+}
+
+/** Warnings about flags that are accepted but do not apply to this kind of history or level. The readers report their own. */
+function describeUnusedFlags({ merge }: HistorySource, flags: VerifyFlags, found: AnyVerdict): string[] {
+  const kind = 'kind' in found ? found.kind : 'operations'
+  const { level = 'linearizable' } = flags
+  const searches = kind === 'operations' && (level === 'linearizable' || level === 'all')
+  const onlyOperations = 'it applies only to histories of single operations'
+  return describeUnusedOptions([
+    ['--merge', flags.merge === true && merge.length === 0, 'there is only one file'],
+    ['--algorithm', flags.algorithm === 'general' && !searches, 'it applies only to linearizability'],
+    ['--time', flags.time !== defaultTime && kind === 'workload', 'the check of an invariant has no time limit'],
+    ...(['k', 'delta', 'quiet'] as const).map(
+      (name) => [flagOf(name), flags[name] !== undefined && kind !== 'operations', onlyOperations] as const,
+    ),
+  ])
 }
 
 /** These have no other level; of the others there are specifications too. */
@@ -89,12 +110,12 @@ async function checkTransactions({ path, ...source }: HistorySource, flags: Veri
       'bad-option',
       `--level ${flags.level}: not for transactions; choose one of their isolation levels (see counterpoint verify --help)`,
     )
-  refuse(flags, ['fail', 'nil', 'ties', 'timeUnit', 'independent', 'stream'], 'histories of single operations')
+  refuse(flags, ['fail', 'nil', 'timeUnit', 'independent', 'stream'], 'histories of single operations')
   refuse(flags, ['negativeBalances'], '--level invariant')
   const model = transactionModels.find((one) => one === flags.model)
   const { verifyTransactionsFile } = await import('../../traces/histories/verdicts/verify-transactions.ts')
   return verifyTransactionsFile(path, {
-    ...pick(flags, ['format', 'initial', 'renumber', 'versions', 'neverWritten', 'anomalies']),
+    ...pick(flags, ['format', 'ties', 'initial', 'renumber', 'versions', 'neverWritten', 'anomalies']),
     ...(model && { model }),
     limits: limitsOf(flags),
     levels,
@@ -112,8 +133,8 @@ async function checkInvariant({ path, file, merge, onProgress }: HistorySource, 
       'bad-option',
       `--level ${level}: ${model} has only --level invariant${model === 'long-fork' ? '; for isolation levels, use --model rw-register' : ''}`,
     )
-  refuse(flags, ['fail', 'nil', 'neverWritten', 'ties', 'timeUnit', 'versions', 'stream', 'memory', 'anomalies', 'graph'], 'other levels')
-  const options = pick(flags, ['format', 'independent', 'initial', 'renumber', 'negativeBalances'])
+  refuse(flags, ['fail', 'nil', 'neverWritten', 'timeUnit', 'versions', 'stream', 'memory', 'anomalies', 'graph'], 'other levels')
+  const options = pick(flags, ['format', 'ties', 'independent', 'initial', 'renumber', 'negativeBalances'])
   const { verifyWorkloadFile } = await import('../../traces/histories/verdicts/verify-workload.ts')
   return verifyWorkloadFile(path, { ...options, ...(model && { model }), file, merge, onProgress })
 }

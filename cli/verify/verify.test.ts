@@ -543,3 +543,26 @@ describe('what is not a history', () => {
     expect(await verify('secret.edn')).toMatchObject(process.getuid?.() === 0 ? { status: 0, stderr: '' } : denied)
   })
 })
+
+describe('warnings', () => {
+  file('extra.edn', '{:process 0, :type :invoke, :f :write, :value 1, :node "a"}\n{:process 0, :type :ok, :f :write, :value 1}\n')
+  const ignored = 'The field "node" was ignored.'
+
+  it('are printed, and listed in JSON, for one file and for several', async () => {
+    expect((await verify('extra.edn')).stdout).toContain(`warning: ${ignored}\n`)
+    expect((await verify('extra.edn', 'good.edn')).stdout).toContain(`  warning: ${ignored}\n`)
+    expect(await documentOf('extra.edn')).toMatchObject({ verdict: 'holds', warnings: [ignored] })
+    expect(await documentOf('extra.edn', 'good.edn')).toMatchObject({ warnings: [`extra.edn: ${ignored}`] })
+  })
+
+  it('are shown in the HTML report', async () => {
+    expect((await verify('extra.edn', '--html', '-')).stdout).toMatch(/The field \S+node\S+ was ignored/)
+  })
+
+  it('name flags that have no effect', async () => {
+    expect(await documentOf('good.edn', '--merge', '--level', 'sequential', '--algorithm', 'general')).toMatchObject({
+      verdict: 'holds',
+      warnings: [expect.stringContaining('--merge has no effect'), expect.stringContaining('--algorithm has no effect')],
+    })
+  })
+})

@@ -36,7 +36,7 @@ export function wholeHistory<S extends Value>(spec: Spec<S>): HistoryMonitor<rea
     questions: {
       linearizable: (value) => {
         const { decision } = verify(
-          value.map((event, index) => ({ ...event, index })),
+          value.map((event, index) => ({ ...event, index, ...(event.type === 'ok' && { observed: true }) })),
           spec,
         )
         if (decision.verdict === 'violated') return decision.sentence

@@ -5,10 +5,10 @@
  * not wrapped go their own way, and must not be waited for.
  */
 import { AsyncLocalStorage } from 'node:async_hooks'
-import { setImmediate as afterMicrotasks } from 'node:timers'
 import { inspect } from 'node:util'
 import { getOrMake } from '../../core/get-or-make.ts'
 import { requireOptions } from '../../core/history-options.ts'
+import { yieldToEventLoop } from '../../core/timers.ts'
 import { type History, isHistoryError, type Value } from '../../properties/index.ts'
 import { shortened } from '../../properties/operation-text.ts'
 import { type RecordedCall, type RecordingClient, recorder } from '../histories/recording/recorder.ts'
@@ -107,11 +107,11 @@ export async function attemptProgram(
       () => running--,
       (error: unknown) => failures.push(error),
     )
-  await settled()
+  await yieldToEventLoop()
   while (running > 0 && failures.length === 0 && steps.count() > 0) {
     if (taken.length === stepsMax) throw new Error(`the clients are still running after ${stepsMax} steps`)
     await steps.waitOne()
-    await settled()
+    await yieldToEventLoop()
   }
   return { history: record.history, steps: taken, failures }
 
@@ -156,9 +156,6 @@ function actingClient(): number {
   if (actor === undefined) throw new Error('no client is calling; ask schedule.client() inside an operation')
   return actor.client
 }
-
-/** Lets everything happen that needs no step, however many promises it takes. */
-const settled = (): Promise<void> => new Promise((resolve) => afterMicrotasks(resolve))
 
 function scheduleBy(step: (text: string) => Promise<void>): Schedule {
   return <T extends object>(dependency: T, name?: string): Scheduled<T> => {

@@ -1,8 +1,10 @@
 /** A history of operations, judged at one level, as the page of a report shows it. */
+
 import { Budget } from '../../core/budget.ts'
 import { shortenedApart } from '../../core/shortened.ts'
 import { visible } from '../../core/text/text.ts'
 import { equal } from '../../core/value.ts'
+import { isResourceLimit } from '../../properties/decision.ts'
 import { type HistoryJudgement, keyOf, type Operation, operationText, type Spec, showValue, type Value } from '../../properties/index.ts'
 import { objectsOf } from '../../properties/linearizability/linearizable.ts'
 import { possibleResults } from '../../properties/linearizability/possible-results.ts'
@@ -73,9 +75,7 @@ function sentenceOf({ decision, objects }: HistoryJudgement): string {
           : `an order of the operations${objects > 1 ? ' on each key' : ''} explains what the clients saw`)
       )
     case 'unknown':
-      return decision.limit === null || decision.limit === 'initial' || decision.limit === 'argument'
-        ? decision.reached
-        : `stopped by the limit on ${decision.limit}: ${decision.reached}`
+      return !isResourceLimit(decision.limit) ? decision.reached : `stopped by the limit on ${decision.limit}: ${decision.reached}`
     case 'inapplicable':
       return decision.reason
   }

@@ -26,9 +26,19 @@ export function verdictReport(found: AnyVerdict, command: string): ReportDocumen
   const { what, headline, rule, sentence, facts, views } = partsOf(found)
   const verdicts = levelVerdicts(found)
   const tone = tones[verdicts.length === 1 ? (verdicts[0] ?? 'unknown') : worstVerdict(verdicts)]
-  const about = [...leftOut(found), ...found.warnings.map((warning) => `Warning: ${visible(warning)}`)]
-  const opening = { what, bugs: [], headline, rule, about, step: 0, next: nextOf(found, command) }
-  return { header: { title: basename(found.file), tone, sentence, facts, command, opening }, views }
+  const opening = { what, bugs: [], headline, rule, about: leftOut(found), step: 0, next: nextOf(found, command) }
+  return {
+    header: {
+      title: basename(found.file),
+      tone,
+      sentence,
+      facts,
+      command,
+      opening,
+      warnings: found.warnings.map((warning) => visible(warning)),
+    },
+    views,
+  }
 }
 
 interface Parts extends Pick<Opening, 'what' | 'headline' | 'rule'> {

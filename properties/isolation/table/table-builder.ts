@@ -28,6 +28,8 @@ import {
 export interface TransactionTableOptions {
   /** The value of every register before the history, besides null. */
   readonly initial?: Value
+  /** Whether a key to which `initial` is written has no such initial value, so that every read of it saw the write. */
+  readonly explicitSetup?: boolean
 }
 
 /** While the table is built: a read of `initial`, which something may yet write. */
@@ -91,6 +93,7 @@ function stepOf(
 export class TableBuilder {
   readonly #codes = new Codes()
   readonly #initialCode: number | null
+  readonly #explicitSetup: boolean
   readonly #sessions = new Map<number | string, number>()
   readonly #session = new GrowingArray(Int32Array)
   readonly #status = new GrowingArray(Uint8Array)
@@ -113,8 +116,9 @@ export class TableBuilder {
   #hasTimes = true
 
   constructor(options: TransactionTableOptions = {}) {
-    requireOptions('TableBuilder', options, { initial: true })
-    const { initial } = options
+    requireOptions('TableBuilder', options, { initial: true, explicitSetup: true })
+    const { initial, explicitSetup = false } = options
+    this.#explicitSetup = explicitSetup
     this.#initialCode = initial === undefined || initial === null ? null : this.#codes.codeOf(initial)
   }
 
@@ -263,7 +267,8 @@ export class TableBuilder {
   #initialRead(step: number, code: number): number {
     const version = this.#versions.find(this.#key.array[step] as number, code)
     if (version < 0 || this.#writer.array[version] === -1) return initialVersion
-    this.#initialReads.push(step)
+    const isAborted = this.#status.array[this.#writerTransaction.array[version] as number] === aborted
+    if (!this.#explicitSetup || code !== this.#initialCode || isAborted) this.#initialReads.push(step)
     return version
   }
 

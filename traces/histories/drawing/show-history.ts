@@ -2,12 +2,14 @@
  * Shows what an oracle says of a history: the verdict, and the evidence for it. Of a violation, the operations that matter as
  * a picture and why the one that is marked cannot be explained. Never wider than asked, and readable without colour.
  */
+
 import { match } from 'ts-pattern'
 import { sortBy } from '../../../core/collections.ts'
 import { requireOptions } from '../../../core/history-options.ts'
 import { plural } from '../../../core/text/quantities.ts'
 import { printed, type StyledText, span, visible, wrap } from '../../../core/text/text.ts'
 import { keyOf, showValue } from '../../../core/value.ts'
+import { isResourceLimit } from '../../../properties/decision.ts'
 import type { HistoryJudgement, Holds, Operation, Unknown, Violated } from '../../../properties/index.ts'
 import { operationText, shortened } from '../../../properties/operation-text.ts'
 import { operationRows, widthMin } from './picture-operations.ts'
@@ -74,7 +76,7 @@ function holdsLines({ witness, note }: Holds, width: number): StyledText[] {
 }
 
 function unknownLines({ limit, reached }: Unknown, width: number, hint: string | undefined): StyledText[] {
-  if (limit === null || limit === 'initial' || limit === 'argument') return paragraph([span(reached)], width)
+  if (!isResourceLimit(limit)) return paragraph([span(reached)], width)
   const limits: Readonly<Record<typeof limit, string>> = {
     time: 'the time limit',
     configurations: 'the configuration limit',

@@ -2,11 +2,11 @@
  * Events as Jepsen writes them in EDN: maps one after another, or in one vector or list, or vectors `[process type f value]`;
  * records with a tag, such as `#jepsen.history.Op{...}`, are read as maps.
  */
+import { isHistoryError } from '../../../core/history-error.ts'
 import type { Value } from '../../../properties/index.ts'
 import { EdnReader } from './edn.ts'
-import { fieldMeant } from './field-names.ts'
 import { noteOther, type RawEvent, rawEvent } from './raw-event.ts'
-import type { TextSource } from './text-source.ts'
+import { TextSource } from './text-source.ts'
 
 const fields = ['process', 'type', 'f', 'value', 'time', 'key', 'index'] as const
 type Field = (typeof fields)[number]
@@ -76,8 +76,7 @@ function readMap(reader: EdnReader, start: number): RawEvent {
     const name = reader.name() as string
     const bit = fieldBits.get(name)
     if (bit === undefined) {
-      if (fieldMeant(name) === null) reader.pass()
-      else noteOther(event, name, reader.value())
+      noteOther(event, name, readOtherField(reader))
       continue
     }
     if ((seen & bit) !== 0) reader.fail(`found :${name} twice in one event; remove one`, at)
@@ -86,6 +85,22 @@ function readMap(reader: EdnReader, start: number): RawEvent {
   }
   reader.pos++
   return event
+}
+
+/** Other fields may hold anything that Clojure prints. If that is not plain data, the value is its text. */
+function readOtherField(reader: EdnReader): Value {
+  reader.skip()
+  const start = reader.pos
+  reader.pass()
+  const text = reader.source.text.slice(start, reader.pos)
+  if (/^\d{1,15}$/.test(text)) return Number(text)
+  const part = new EdnReader(TextSource.part(text, reader.source.file, 1, 1))
+  try {
+    return part.element(() => part.value())
+  } catch (error) {
+    if (isHistoryError(error)) return text
+    throw error
+  }
 }
 
 function readTuple(reader: EdnReader, start: number): RawEvent {

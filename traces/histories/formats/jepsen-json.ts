@@ -1,4 +1,5 @@
 /** Events as Jepsen writes them in JSON: objects in one array, or one after another, usually one a line. */
+import { isEventField } from '../../../properties/history.ts'
 import type { Value } from '../../../properties/index.ts'
 import { arrayItems, type JsonReader, jsonItems } from './json.ts'
 import { noteOther, type RawEvent, rawEvent } from './raw-event.ts'
@@ -24,6 +25,6 @@ function readEvent(reader: JsonReader): RawEvent {
   event.time = object['time']
   event.key = object['key']
   event.index = object['index']
-  for (const name in object) noteOther(event, name, object[name] as Value)
+  for (const name in object) if (name === 'observed' || !isEventField(name)) noteOther(event, name, object[name] as Value)
   return event
 }

@@ -7,7 +7,7 @@ import { isHistoryError } from '../../../core/history-error.ts'
 import type { Value } from '../../../properties/index.ts'
 import { EdnReader } from './edn.ts'
 import { formats } from './formats.ts'
-import { type RawEvent, rawEvent } from './raw-event.ts'
+import { noteOther, type RawEvent, rawEvent } from './raw-event.ts'
 import { quoted, TextSource } from './text-source.ts'
 
 /**
@@ -130,6 +130,10 @@ class LogReader {
         start + 1,
         `found ${quoted(text)}, expected one value; put several into brackets, or a text into quotes`,
       )
+    const trailing = rest.trim()
+    // Jepsen prints the error after the value. After an ok, the text may be any other output of the logger.
+    if (trailing !== '' && !isLogEvent(rest))
+      noteOther(event, type === 'ok' && !trailing.startsWith(':') ? 'text after the value' : 'error', trailing)
     return typeof process === 'string' ? line.length : start + reader.pos
   }
 }

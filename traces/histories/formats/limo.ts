@@ -3,9 +3,11 @@
  * is pending forever, so that second one is a process of its own: `3'2` is thread 3 for the second time.
  * Source: the histories published with "Efficient Linearizability Monitoring" (Abdulla et al., PLDI 2025).
  */
+import { equal } from '../../../core/value.ts'
 import type { Value } from '../../../properties/index.ts'
 import { operationOfMethod, scalarOf } from './container-names.ts'
 import { type RawEvent, rawEvent } from './raw-event.ts'
+import type { ReadNotes } from './read-notes.ts'
 import { quoted, type TextSource } from './text-source.ts'
 
 const eventLine = /^\s*\[\s*([^\]\s]+)\s*\]\s*(call|return)\b\s*(.*?)\s*$/
@@ -25,7 +27,7 @@ export function isLimoEvent(line: string): boolean {
   return eventLine.test(line)
 }
 
-export function* limoEvents(source: TextSource, model: string | null): Generator<RawEvent, void, undefined> {
+export function* limoEvents(source: TextSource, model: string | null, notes: ReadNotes): Generator<RawEvent, void, undefined> {
   /** Threads with an open call, and those that have left one pending. */
   const threads = new Map<string, Thread>()
   for (let line = source.nextLine(), number = source.lineNumber; line !== null; line = source.nextLine(), number++) {
@@ -57,7 +59,13 @@ export function* limoEvents(source: TextSource, model: string | null): Generator
       return
     } else {
       event.type = 'ok'
-      event.value = rest === '' ? (threads.get(thread)?.taken ?? null) : result(rest)
+      const announced = threads.get(thread)?.taken ?? null
+      event.value = rest === '' ? announced : result(rest)
+      if (announced !== null && !equal(announced, event.value))
+        notes.warn(
+          'announced',
+          () => `The argument of a removal was ignored where it differs from the result, first at ${source.file}:${number}.`,
+        )
       event.process = returned(threads, thread)
     }
     yield event

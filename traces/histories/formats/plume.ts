@@ -1,11 +1,11 @@
 /**
  * Transactions of registers as the tools of Plume, IsoVista and PolySI write them: a step a line, `r(key,value,session,transaction)`.
- * A transaction has the number that its session gives it; another session may give it to another one. All have committed, and nothing
- * is said of when: only those of one session are in order. Source: the histories published with "PolySI" (Huang et al., VLDB 2023) and
+ * A transaction has the number that its session gives it; another session may reuse it. The number -1 marks an aborted step.
+ * There are no times: only the transactions of one session are ordered. Source: the histories published with "PolySI" (Huang et al., VLDB 2023) and
  * "Plume" (Liu et al., OOPSLA 2024).
  */
 import type { Value } from '../../../properties/index.ts'
-import { committedEvents, type RegisterStep } from '../reading/transaction-events.ts'
+import { abortedEvents, committedEvents, type RegisterStep } from '../reading/transaction-events.ts'
 import { scalarOf } from './container-names.ts'
 import type { RawEvent } from './raw-event.ts'
 import { quoted, type TextSource } from './text-source.ts'
@@ -47,6 +47,11 @@ export function* plumeEvents(source: TextSource): Generator<RawEvent, void, unde
       }
     }
     const [key, value, name, transaction] = numbers
+    if (transaction === '-1') {
+      // The format does not say which aborted steps belong together, and an aborted read constrains nothing.
+      if (f === 'w') yield* abortedEvents(processOf(name), [f, key, value], number, columnOf(line))
+      continue
+    }
     let session = sessions.get(name)
     if (session === undefined) {
       const steps: RegisterStep[] = []

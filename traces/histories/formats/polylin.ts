@@ -6,6 +6,7 @@
 import type { Value } from '../../../properties/index.ts'
 import { operationOfMethod, scalarOf } from './container-names.ts'
 import { type RawEvent, rawEvent } from './raw-event.ts'
+import type { ReadNotes } from './read-notes.ts'
 import { quoted, type TextSource } from './text-source.ts'
 
 /** Whether two operations that touch at one point of time overlap, as in closed intervals, or follow one another. */
@@ -35,8 +36,13 @@ export function isPolylinEvent(line: string): boolean {
   return /^\s*[a-z]\w*\s+-?\d+(?:\s+[01])?\s+\d+\s+\d+\s*$/.test(line)
 }
 
-export function* polylinEvents(source: TextSource, model: string | null, ties: Ties): Generator<RawEvent, void, undefined> {
-  const edges = readIntervals(source, model).flatMap((interval) => edgesOf(interval, ties))
+export function* polylinEvents(
+  source: TextSource,
+  model: string | null,
+  ties: Ties,
+  notes: ReadNotes,
+): Generator<RawEvent, void, undefined> {
+  const edges = resolveMinusOne(readIntervals(source, model), source, notes).flatMap((interval) => edgesOf(interval, ties))
   // The sort is stable: what happens at once stays in the order of the file.
   edges.sort((a, b) => (a.time < b.time ? -1 : a.time > b.time ? 1 : a.phase - b.phase))
   const busy: boolean[] = []
@@ -53,6 +59,20 @@ export function* polylinEvents(source: TextSource, model: string | null, ties: T
     event.value = type === 'invoke' ? interval.input : interval.output
     yield event
   }
+}
+
+/** The result -1 means "empty", which is ambiguous if -1 is also inserted. */
+function resolveMinusOne(intervals: readonly Interval[], source: TextSource, notes: ReadNotes): readonly Interval[] {
+  const isEmptyResult = ({ input, output }: Interval): boolean => input === null && output === null
+  const first = intervals.find(isEmptyResult)
+  if (first === undefined || !intervals.some(({ input }) => input === -1)) return intervals
+  const isValue = notes.raise('minus one', () => ({
+    place: `${source.file}:${first.line}`,
+    question: 'whether the result -1 means that the object was empty or is the inserted value -1',
+    remedy: 'insert other values than -1',
+    threatens: 'both',
+  }))
+  return isValue ? intervals.map((interval) => (isEmptyResult(interval) ? { ...interval, output: -1 } : interval)) : intervals
 }
 
 function edgesOf(interval: Interval, ties: Ties): Edge[] {

@@ -14,6 +14,10 @@ export interface RawEvent {
   index: Value | undefined
   /** What the event has under a name that probably means one of these fields. */
   misnamed: Partial<Record<Field, Misnamed>> | undefined
+  /** See `HistoryEvent.observed`. */
+  observed: boolean | undefined
+  /** The fields that events do not define. */
+  others: Map<string, Value> | undefined
   readonly line: number
   readonly column: number
 }
@@ -33,13 +37,21 @@ export function rawEvent(line: number, column: number): RawEvent {
     key: undefined,
     index: undefined,
     misnamed: undefined,
+    observed: undefined,
+    others: undefined,
     line,
     column,
   }
 }
 
-/** Notes a field that is none of an event's. */
+/** Records a field that is not one of the standard fields of Jepsen's events. */
 export function noteOther(event: RawEvent, name: string, value: Value): void {
+  if (name === 'observed' && typeof value === 'boolean') {
+    event.observed = value
+    return
+  }
+  event.others ??= new Map()
+  event.others.set(name, value)
   const field = fieldMeant(name)
   if (field !== null && value !== null) event.misnamed = { [field]: { name, value }, ...event.misnamed }
 }

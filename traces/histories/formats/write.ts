@@ -34,7 +34,7 @@ function ednEvent(event: HistoryEvent): string {
   const shown = typeof process === 'number' ? String(process) : JSON.stringify(process)
   const at = time === undefined ? '' : `, :time ${showEdn(time)}`
   const value = showEdn(f === 'txn' ? withStepNames(jepsenValue(event), ':') : jepsenValue(event))
-  return `{:process ${shown}, :type :${type}, :f ${showEdnName(f)}, :value ${value}${at}, :index ${index}}`
+  return `{:process ${shown}, :type :${type}, :f ${showEdnName(f)}, :value ${value}${at}, :index ${index}${event.observed === undefined ? '' : `, :observed ${event.observed}`}}`
 }
 
 function jsonEvent(event: HistoryEvent): string {
@@ -42,12 +42,15 @@ function jsonEvent(event: HistoryEvent): string {
   const at = time === undefined ? '' : `,"time":${showJson(time)}`
   const value = f === 'txn' ? withStepNames(jepsenValue(event), '') : jepsenValue(event)
   const head = `"process":${JSON.stringify(process)},"type":"${type}","f":${JSON.stringify(f)}`
-  return `{${head},"value":${showJson(value)}${at},"index":${index}}`
+  return `{${head},"value":${showJson(value)}${at},"index":${index}${event.observed === undefined ? '' : `,"observed":${event.observed}`}}`
 }
 
-function ownEvent({ process, type, f, value, key, time }: HistoryEvent): string {
+function ownEvent({ process, type, f, value, key, time, observed }: HistoryEvent): string {
   const head = `"process": ${JSON.stringify(process)}, "type": "${type}", "f": ${JSON.stringify(f)}, "value": ${showJson(value as Value)}`
-  return `{${head}${key === undefined ? '' : `, "key": ${showJson(key)}`}${time === undefined ? '' : `, "time": ${showJson(time)}`}}`
+  const optional = Object.entries({ key, time, observed }).map(([name, field]) =>
+    field === undefined ? '' : `, "${name}": ${showJson(field)}`,
+  )
+  return `{${head}${optional.join('')}}`
 }
 
 function jepsenValue({ value, key }: HistoryEvent): Value {

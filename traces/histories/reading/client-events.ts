@@ -3,11 +3,12 @@
  * its return, so that whoever reads the history later can rely on its being one that clients can have produced.
  */
 import { equal, isList, showValue } from '../../../core/value.ts'
-import type { HistoryError, HistoryEvent, Value } from '../../../properties/index.ts'
+import type { Completion, HistoryError, HistoryEvent, Value } from '../../../properties/index.ts'
 import type { Field } from '../formats/field-names.ts'
 import type { RawEvent } from '../formats/raw-event.ts'
 import { quoted, type TextSource } from '../formats/text-source.ts'
 import { type HistoryClock, momentOf } from '../formats/time-unit.ts'
+import type { CompletionOutcomes, Outcome } from './completion-outcomes.ts'
 import { EventOrder } from './event-order.ts'
 import { isNemesis, isTuple } from './independent.ts'
 import type { Mended } from './mended.ts'
@@ -21,6 +22,7 @@ interface Client {
   state: 'open' | 'closed' | 'crashed'
   f: string
   key: Value | undefined
+  input: Value
   /** The lines of the call and of its return. */
   line: number
   endLine: number
@@ -39,6 +41,7 @@ export interface ClientEventOptions {
   /** Whether a process that goes on after an `info` is another one from there on. */
   readonly renumber: boolean
   readonly mended: Mended
+  readonly outcomes: CompletionOutcomes
 }
 
 export class ClientEvents {
@@ -111,21 +114,23 @@ export class ClientEvents {
     if (this.#keyed !== (key !== undefined) && !this.#options.someKeys)
       throw this.#malformed(raw, `found ${someOrNone(!this.#keyed, 'key')}; give every event its key`)
     if (client === undefined) {
-      this.#clients.set(process, { state: 'open', f, key, line, endLine: 0, time: Number.NEGATIVE_INFINITY })
+      this.#clients.set(process, { state: 'open', f, key, input: value, line, endLine: 0, time: Number.NEGATIVE_INFINITY })
       if (this.#clients.size > this.#sweepAt) this.#sweep()
     } else {
       client.state = 'open'
       client.f = f
       client.key = key
+      client.input = value
       client.line = line
     }
     this.missing.call(process, f, raw)
+    this.#options.outcomes.noteInvocation(f, value)
     const event: Mutable<HistoryEvent<Value>> = { index: this.#index++, process, type: 'invoke', f, value }
     if (key !== undefined) event.key = key
     return event
   }
 
-  #completion(raw: RawEvent, type: Type, process: number | string, client: Client | undefined): Mutable<HistoryEvent<Value>> {
+  #completion(raw: RawEvent, type: Completion, process: number | string, client: Client | undefined): Mutable<HistoryEvent<Value>> {
     if (client === undefined || client.state !== 'open') throw this.#unasked(raw, type, process, client)
     const f = raw.f ?? client.f
     if (f !== client.f)
@@ -152,11 +157,14 @@ export class ClientEvents {
         `the ${f} of process ${process} returns with key ${showValue(raw.key, 40)}, expected ${key === undefined ? 'none' : showValue(key, 40)} as in its invocation (line ${client.line})`,
       )
     }
+    const outcome: Outcome = { type, value, observed: raw.observed }
+    this.#options.outcomes.interpret(raw, client.f, client.input, outcome)
     this.missing.completion(process, client.f, raw)
-    client.state = type === 'info' ? 'crashed' : 'closed'
+    client.state = outcome.type === 'info' ? 'crashed' : 'closed'
     client.endLine = raw.line
-    const event: Mutable<HistoryEvent<Value>> = { index: this.#index++, process, type, f: client.f, value }
+    const event: Mutable<HistoryEvent<Value>> = { index: this.#index++, process, type: outcome.type, f: client.f, value: outcome.value }
     if (key !== undefined) event.key = key
+    if (outcome.observed !== undefined) event.observed = outcome.observed
     return event
   }
 

@@ -2,12 +2,12 @@
  * The order in which events happened: that of the file where their indexes rise, else that of their times. Files of several clients that
  * were put together one after another are in neither.
  */
-import { sortBy } from '../../../core/collections.ts'
 import { HistoryError } from '../../../core/history-error.ts'
 import type { HistoryEvent, Value } from '../../../properties/index.ts'
 import type { RawEvent } from '../formats/raw-event.ts'
 import { quoted } from '../formats/text-source.ts'
 import { momentOf } from '../formats/time-unit.ts'
+import { groupByTime, type TieBreaker } from './ties.ts'
 
 /** For readers that hold the events, and put them in order, this is no error. */
 export class OrderError extends HistoryError {}
@@ -16,6 +16,7 @@ export class OrderError extends HistoryError {}
 export class EventOrder {
   readonly #refuse: (raw: RawEvent, message: string) => HistoryError
   #hasIndexes = true
+  #hasEqualTimes = false
   #index = Number.NEGATIVE_INFINITY
   #latest = Number.NEGATIVE_INFINITY
   /** The latest of the times that have another name. */
@@ -40,6 +41,7 @@ export class EventOrder {
       this.#addMisnamed(raw)
     } else {
       if (time < this.#latest) this.#misplaced ??= raw
+      this.#hasEqualTimes ||= time === this.#latest
       this.#latest = Math.max(this.#latest, time)
     }
     if (indexFalls && time === undefined) this.#misplaced ??= raw
@@ -49,6 +51,16 @@ export class EventOrder {
       this.#misplaced,
       `found an event older than others above it, and the events cannot be sorted: that of line ${line} has no time; give every event its time`,
     )
+  }
+
+  /** Whether every event so far has an index, and these rise. */
+  get hasIndexes(): boolean {
+    return this.#hasIndexes
+  }
+
+  /** Whether there are equal times, and indexes that do not rise: only the whole file shows if these indexes order the ties. */
+  get needsIndexOrder(): boolean {
+    return this.#hasEqualTimes && !this.#hasIndexes && this.#index > Number.NEGATIVE_INFINITY && this.#timeless === null
   }
 
   /** Whether the events so far happened in the order of the file. */
@@ -85,50 +97,30 @@ export class EventOrder {
   }
 }
 
-/**
- * Tells of the events of a sorted history between which others the same time lies: as positions, those of the first and of the last event
- * then. So what begins at the time when something else ends is concurrent with it, whatever their order.
- */
-export function tiesIn(history: readonly HistoryEvent<Value>[]): { readonly first: Int32Array; readonly last: Int32Array } {
-  const isTied = (at: number): boolean => at > 0 && at < history.length && history[at]?.time === history[at - 1]?.time
-  const first = Int32Array.from(history.keys())
-  const last = Int32Array.from(first)
-  for (let at = 1; at < first.length; at++) if (isTied(at)) first[at] = first[at - 1] as number
-  for (let at = last.length - 2; at >= 0; at--) if (isTied(at + 1)) last[at] = last[at + 1] as number
-  return { first, last }
+/** An event with the `index` field that its file gives it. */
+export interface IndexedEvent {
+  readonly event: HistoryEvent<Value>
+  readonly fileIndex: number | undefined
 }
 
-export const openTies =
-  'it is violated in one order of the events that have the same time, but not in every order; record finer times, or an index'
-
-/** The events of a sorted history with all calls of one time before all returns; each operation gets a process of its own for that. */
-export function withTiesConcurrent(history: readonly HistoryEvent<Value>[]): HistoryEvent<Value>[] {
-  const calls = new Map<number | string, number>()
-  const apart = history.map((event) => {
-    const { process, type, index } = event
-    if (type === 'invoke') calls.set(process, index)
-    return { ...event, process: `${process} since event ${calls.get(process)}` }
-  })
-  const callsFirst = sortBy(apart, ({ type }) => (type === 'invoke' ? 0 : 1))
-  return sortBy(callsFirst, ({ time = 0 }) => time).map((event, index) => ({ ...event, index }))
-}
-
-/**
- * The events in the order of their times. What happened at one time stays in the order of the file, but calls come before returns, as far
- * as the order of each process allows: operations that touch at one time may have overlapped.
- */
-export function inOrderOfTime(events: readonly HistoryEvent<Value>[]): HistoryEvent<Value>[] {
-  const last = new Map<number | string, { readonly time: number; readonly place: number }>()
-  const placed = events.map((event, at) => {
-    const { process, type, time = 0 } = event
-    const before = last.get(process)
-    const isTied = before?.time === time
-    const place = type !== 'invoke' ? at : isTied ? before.place + 0.5 : -1
-    last.set(process, { time, place })
-    return { event, time, place }
-  })
-  placed.sort((a, b) => a.time - b.time || a.place - b.place)
+/** Sorts events by time. Equal times are ordered by the indexes of the file if these number the whole history, otherwise by `ties`. */
+export function sortByTime(events: readonly IndexedEvent[], ties: TieBreaker): HistoryEvent<Value>[] {
+  const byTime = events.toSorted((a, b) => (a.event.time ?? 0) - (b.event.time ?? 0))
+  ties.reset()
+  const sorted = orderByIndex(byTime) ?? Array.from(groupByTime(byTime.map(({ event }) => event)), (group) => ties.arrange(group)).flat()
   // Times count from the first event, which may not have been the first of the file.
-  const origin = Math.min(0, placed[0]?.time ?? 0)
-  return placed.map(({ event, time }, index) => ({ ...event, index, time: time - origin }))
+  const origin = Math.min(0, sorted[0]?.time ?? 0)
+  return sorted.map((event, index) => ({ ...event, index, time: (event.time ?? 0) - origin }))
+}
+
+/** Returns null unless the indexes are distinct and agree with the times and with the order of each process. */
+function orderByIndex(byTime: readonly IndexedEvent[]): HistoryEvent<Value>[] | null {
+  const latest = new Map<number | string, number>()
+  for (const { event, fileIndex } of byTime) {
+    if (fileIndex === undefined || fileIndex <= (latest.get(event.process) ?? Number.NEGATIVE_INFINITY)) return null
+    latest.set(event.process, fileIndex)
+  }
+  const sorted = byTime.toSorted((a, b) => (a.fileIndex as number) - (b.fileIndex as number))
+  const agrees = sorted.every(({ event, fileIndex }, i) => fileIndex !== sorted[i - 1]?.fileIndex && event.time === byTime[i]?.event.time)
+  return agrees ? sorted.map(({ event }) => event) : null
 }

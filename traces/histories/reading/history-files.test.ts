@@ -185,7 +185,7 @@ describe('the order of events', () => {
     ])
   })
 
-  it('is not guessed where a violation depends on it', () => {
+  it('is any order of equal times that explains the history', () => {
     const overwriting = (end: number): Row[] => [
       ['a', 'invoke', 'write', 1, 0],
       ['a', 'ok', 'write', 1, 1],
@@ -200,7 +200,7 @@ describe('the order of events', () => {
       ['b', 'invoke', 'read', null, 5],
       ['b', 'ok', 'read', 1, 8],
     ]
-    expect(judged(lines(...overwriting(5), ...reading))).toBe('inapplicable of 5')
+    expect(judged(lines(...overwriting(5), ...reading))).toBe('holds of 5')
     expect(judged(lines(...overwriting(4), ...reading))).toBe('violated of 5')
     expect(judged(lines(...overwriting(6), ...reading))).toBe('holds of 5')
   })
@@ -221,7 +221,7 @@ describe('the order of events', () => {
     }
     expect([strict(5), strict(6)]).toEqual(['holds', 'violated'])
     const counted = (ms: number): unknown => verifyWorkloadFile(saved(late('read', 1, 0, ms)).path, { model: 'counter' }).decision.verdict
-    expect([counted(5), counted(6)]).toEqual(['unknown', 'violated'])
+    expect([counted(5), counted(6)]).toEqual(['holds', 'violated'])
   })
 
   it('cannot be found out where only some events have a time, or another name for it', () => {

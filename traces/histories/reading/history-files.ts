@@ -3,13 +3,15 @@ import { statSync } from 'node:fs'
 import { HistoryError } from '../../../core/history-error.ts'
 import type { OptionNames } from '../../../core/history-options.ts'
 import type { HistoryEvent, Reading, Spec, Value } from '../../../properties/index.ts'
+import { ReadNotes } from '../formats/read-notes.ts'
 import type { SetAside } from '../formats/text-source.ts'
 import type { TimesRead } from '../formats/time-unit.ts'
-import { inOrderOfTime } from './event-order.ts'
+import { sortByTime } from './event-order.ts'
 import { fileChunks } from './file-chunks.ts'
 import { mendedInAll } from './mended.ts'
 import { eventsOfParts, type FilePart, openParts } from './merged-files.ts'
-import { type OpenFile, type OpenHistory, openFile, type ReadOptions, readOptionNames, streamed } from './read.ts'
+import { type OpenFile, type OpenHistory, openFile, type ReadOptions, readInOrder, readOptionNames, streamed } from './read.ts'
+import type { TieBreaker } from './ties.ts'
 import { watched } from './watched.ts'
 
 export interface ReadFileOptions extends Partial<ReadOptions> {
@@ -24,6 +26,7 @@ export const readFileOptionNames: OptionNames<ReadFileOptions> = { ...readOption
 export interface HistoryFiles extends OpenHistory {
   readonly file: string
   readonly times: TimesRead
+  readonly ties: TieBreaker
   /** What is known once all events are read. */
   readonly found: () => FoundInFiles
   /** @throws HistoryError for a read without its result */
@@ -42,6 +45,10 @@ export interface FoundInFiles {
   readonly isOneClient: boolean
   /** What is wrong with the first event that has no time. */
   readonly timeless: HistoryError | null
+  /** Whether every event has an index, and these rise. */
+  readonly hasIndexes: boolean
+  /** Whether a file that was streamed has events with equal times that only sorting it by index can order. */
+  readonly needsIndexOrder: boolean
 }
 
 /** What errors and verdicts call a history. */
@@ -53,7 +60,12 @@ export function historyName(path: string, { file = path, merge = [] }: ReadFileO
  * @param streams whether events are passed on as they are read; those in another order than that of time are then an error
  * @throws HistoryError that names the file and the place in it
  */
-export function openHistoryFiles(path: string, options: ReadFileOptions, streams: boolean): HistoryFiles {
+export function openHistoryFiles(
+  path: string,
+  options: ReadFileOptions,
+  streams: boolean,
+  notes: ReadNotes = new ReadNotes(),
+): HistoryFiles {
   const { merge = [], onProgress } = options
   const parts = [{ path, file: options.file ?? path }, ...merge]
   const file = historyName(path, options)
@@ -65,19 +77,33 @@ export function openHistoryFiles(path: string, options: ReadFileOptions, streams
       bytes += length
       onProgress?.(size === 0 ? 1 : Math.min(1, bytes / size), count)
     })
-  const merged = merge.length > 0 ? openParts(parts, options, chunksOf) : null
-  const opens = merged?.opens ?? parts.map((part) => openFile(chunksOf(part), { ...options, ...part }))
+  const merged = merge.length > 0 ? openParts(parts, options, chunksOf, notes) : null
+  const opens = merged?.opens ?? parts.map((part) => openFile(chunksOf(part), { ...options, ...part }, { notes }))
   const [first] = opens as [OpenFile]
-  const isSorted = (): boolean => merged !== null || !first.clients.order.isOfFile
+  let isSorted = merged !== null
   const isOneClient = (): boolean => merged === null && first.clients.isOneClient
   const eventsOf = (open: OpenFile): Iterable<HistoryEvent<Value>> => watched(open.events, () => count++)
+  /** Reads all events before it yields the first. */
+  function* held(): Generator<HistoryEvent<Value>, void, undefined> {
+    if (merged !== null) {
+      yield* sortByTime(eventsOfParts(parts, opens, eventsOf), first.ties)
+      return
+    }
+    const read = readInOrder(first, eventsOf(first))
+    isSorted = read.isSorted
+    yield* read.history
+  }
   return {
     ...first,
     file,
     times: merged?.times ?? first.times,
-    events: streams
-      ? streamed(eventsOf(first), first.clients)
-      : held(() => (merged === null ? [...eventsOf(first)] : eventsOfParts(parts, opens, eventsOf)), isSorted),
+    events: streams ? streamed(eventsOf(first), first.clients) : held(),
+    get line() {
+      return first.line
+    },
+    get warnings() {
+      return first.warnings
+    },
     get setAside() {
       return together(opens.map(({ setAside }, i) => ({ file: (parts[i] as FilePart).file, setAside })))
     },
@@ -88,9 +114,11 @@ export function openHistoryFiles(path: string, options: ReadFileOptions, streams
       return opens.flatMap(({ annotations }) => annotations)
     },
     found: () => ({
-      isSorted: isSorted(),
+      isSorted,
       isOneClient: isOneClient(),
       timeless: first.clients.order.timeless,
+      hasIndexes: merged === null && first.clients.order.hasIndexes,
+      needsIndexOrder: streams && first.clients.order.needsIndexOrder,
     }),
     requireReads: () => {
       for (const { clients } of opens) clients.missing.requireReads()
@@ -106,6 +134,31 @@ export function openHistoryFiles(path: string, options: ReadFileOptions, streams
   }
 }
 
+/** Warnings about reading options that had no effect on this history. Call it after all events are read. */
+export function describeUnusedReadOptions(open: HistoryFiles, { ties, timeUnit, independent, renumber }: ReadFileOptions): string[] {
+  const { timeless, hasIndexes } = open.found()
+  const hasTimes = timeless === null && open.timed
+  const whyNoTies = !hasTimes
+    ? 'the events have no times'
+    : hasIndexes
+      ? 'the indexes order the events'
+      : 'no equal times are left to order'
+  return describeUnusedOptions([
+    ['--ties', ties !== undefined && open.format !== 'polylin' && !open.ties.hasTies, whyNoTies],
+    ['--time-unit', timeUnit !== undefined && !hasTimes, 'the events have no times'],
+    [
+      independent ? '--independent' : '--no-independent',
+      independent !== undefined && open.independent === null,
+      `${open.format} has no tuples`,
+    ],
+    ['--renumber', renumber === true && open.mended.renumbered === 0, 'no process continues after an info'],
+  ])
+}
+
+export function describeUnusedOptions(options: readonly (readonly [flag: string, isUnused: boolean, reason: string])[]): string[] {
+  return options.flatMap(([flag, isUnused, reason]) => (isUnused ? [`The option ${flag} has no effect: ${reason}.`] : []))
+}
+
 /** What was set aside in the parts of one history; of several, with the file that the first line is in. */
 function together(parts: readonly { readonly file: string; readonly setAside: SetAside | null }[]): SetAside | null {
   const found = parts.flatMap(({ file, setAside }) => (setAside === null ? [] : [{ file, ...setAside }]))
@@ -115,12 +168,6 @@ function together(parts: readonly { readonly file: string; readonly setAside: Se
     lines: found.reduce((sum, { lines }) => sum + lines, 0),
     first: parts.length === 1 ? first.first : { ...first.first, file: first.file },
   }
-}
-
-/** Reads all events before it gives the first. */
-function* held(read: () => HistoryEvent<Value>[], isSorted: () => boolean): Generator<HistoryEvent<Value>, void, undefined> {
-  const events = read()
-  yield* isSorted() ? inOrderOfTime(events) : events
 }
 
 export function sizeOfFile(path: string): number {

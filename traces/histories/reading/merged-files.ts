@@ -1,7 +1,9 @@
 /** Several files with a part of one history each: they are read alike, and their events have processes and times that fit together. */
 import { HistoryError } from '../../../core/history-error.ts'
 import type { HistoryEvent, Value } from '../../../properties/index.ts'
+import { ReadNotes } from '../formats/read-notes.ts'
 import { HistoryClock, type TimesRead, type TimeUnit } from '../formats/time-unit.ts'
+import type { IndexedEvent } from './event-order.ts'
 import { fileChunks } from './file-chunks.ts'
 import { type OpenFile, openFile, type ReadOptions } from './read.ts'
 
@@ -19,9 +21,10 @@ export function openParts(
   parts: readonly FilePart[],
   options: Partial<ReadOptions>,
   chunksOf: (part: FilePart) => Iterable<Uint8Array>,
+  notes: ReadNotes,
 ): { readonly opens: OpenFile[]; readonly times: TimesRead } {
   const looks = parts.map(({ path, file }) => {
-    const open = openFile(fileChunks(path, file), { ...options, file })
+    const open = openFile(fileChunks(path, file), { ...options, file }, { notes: new ReadNotes(notes.context) })
     open.close()
     return { ...open, file }
   })
@@ -37,7 +40,10 @@ export function openParts(
   const clock = new HistoryClock(timeUnit, true)
   const alike = { ...options, format: first.format, independent, timeUnit }
   const doubtful = timeUnit === 'ns' ? (looks.find(({ times }) => times.doubtful !== null)?.times.doubtful ?? null) : null
-  return { opens: parts.map((part) => openFile(chunksOf(part), { ...alike, file: part.file }, clock)), times: { unit: timeUnit, doubtful } }
+  return {
+    opens: parts.map((part) => openFile(chunksOf(part), { ...alike, file: part.file }, { clock, notes })),
+    times: { unit: timeUnit, doubtful },
+  }
 }
 
 /** All their events, file by file. */
@@ -45,8 +51,8 @@ export function eventsOfParts(
   parts: readonly FilePart[],
   opens: readonly OpenFile[],
   eventsOf: (open: OpenFile) => Iterable<HistoryEvent<Value>>,
-): HistoryEvent<Value>[] {
-  const events: HistoryEvent<Value>[] = []
+): IndexedEvent[] {
+  const events: IndexedEvent[] = []
   const partOf = new Map<string, FilePart>()
   for (const [i, open] of opens.entries()) {
     const part = parts[i] as FilePart
@@ -62,7 +68,7 @@ export function eventsOfParts(
           'history-events',
           `${file}: process ${process} also occurs in ${before.file}; give every client its own process, or join the files of one client first`,
         )
-      events.push(event)
+      events.push({ event, fileIndex: open.fileIndex })
     }
     const { timeless } = open.clients.order
     if (timeless !== null) throw timeless

@@ -3,8 +3,8 @@
  * argument would write null.
  */
 import type { Reading } from '../../../core/history-options.ts'
-import type { HistoryError, Operation, Spec } from '../../../properties/index.ts'
-import { repeatsArgument } from '../../../properties/operation.ts'
+import type { HistoryError, Spec } from '../../../properties/index.ts'
+import { repeatsArgument, returnsValue } from '../../../properties/operation.ts'
 import type { RawEvent } from '../formats/raw-event.ts'
 import { quoted } from '../formats/text-source.ts'
 
@@ -63,29 +63,5 @@ export class MissingValues {
       const remedy = name === undefined ? 'add its result, null if there was none' : `rename ${quoted(name)} to value`
       throw this.#refuse(raw, `found a completed ${f} without a value; ${remedy}`)
     }
-  }
-}
-
-/** Whether an operation always returns a value: one that only reads does, and one whose specification names what it returns. */
-function returnsValue(spec: Spec, f: string): boolean {
-  if (spec.observers.has(f)) return true
-  const apply = spec.operations[f]
-  if (apply === undefined || repeatsArgument(spec, f)) return false
-  const operation: Operation = {
-    id: 0,
-    process: 0,
-    key: undefined,
-    f,
-    input: null,
-    output: undefined,
-    completion: 'ok',
-    call: 0,
-    return: 1,
-  }
-  try {
-    const outcomes = [apply(spec.initial, null as never, operation)].flat()
-    return outcomes.some((outcome) => typeof outcome === 'object' && outcome.returns !== undefined && typeof outcome.returns !== 'function')
-  } catch {
-    return false
   }
 }

@@ -6,12 +6,14 @@ import type { HistoryEvent, Transaction, TransactionTable, Value } from '../../.
 import { TableBuilder } from '../../../properties/isolation/table/table-builder.ts'
 import { transactionsOf } from '../../../properties/isolation/table/transactions-of.ts'
 import type { FormatName } from '../formats/formats.ts'
+import { ReadNotes } from '../formats/read-notes.ts'
 import type { SetAside } from '../formats/text-source.ts'
-import { OrderError, tiesIn } from './event-order.ts'
-import { historyName, openHistoryFiles, type ReadFileOptions, readFileOptionNames } from './history-files.ts'
+import { OrderError } from './event-order.ts'
+import { describeUnusedReadOptions, historyName, openHistoryFiles, type ReadFileOptions, readFileOptionNames } from './history-files.ts'
 import type { Mended } from './mended.ts'
 import { placed } from './placed.ts'
-import { type OpenHistory, type ReadOptions, readHistory, readOptionNames } from './read.ts'
+import { type OpenHistory, openFile, type ReadOptions, readInOrder, readOptionNames } from './read.ts'
+import { findTieBounds, type TieBreaker } from './ties.ts'
 import { watched } from './watched.ts'
 
 /** Of what the transactions read and write: lists that they append to, or registers that they write. */
@@ -39,6 +41,8 @@ export interface ReadTransactions {
   readonly annotations: number
   readonly setAside: SetAside | null
   readonly mended: Mended
+  /** Complete sentences about fields that were ignored or are ambiguous, and about options that had no effect. */
+  readonly warnings: readonly string[]
 }
 
 /**
@@ -48,16 +52,31 @@ export interface ReadTransactions {
  */
 export function readTransactionsFile(path: string, options: ReadTransactionsOptions = {}): ReadTransactions {
   requireOptions('readTransactionsFile', options, transactionOptionNames)
-  const { merge = [] } = options
+  const { open, read } = readTransactionsWith(path, options, new ReadNotes())
+  return { ...read, warnings: [...open.warnings, ...read.warnings] }
+}
+
+/** Like `readTransactionsFile`, but leaves fields and ambiguities to `notes`; the warnings are only those about options. */
+export function readTransactionsWith(
+  path: string,
+  options: ReadTransactionsOptions,
+  notes: ReadNotes,
+): { readonly open: OpenHistory; readonly read: ReadTransactions } {
   const file = historyName(path, options)
-  if (merge.length > 0) return transactionsIn(openHistoryFiles(path, options, false), options, file, true)
+  const attempt = (streams: boolean): ReturnType<typeof readTransactionsWith> & { readonly isExact: boolean } => {
+    const open = openHistoryFiles(path, options, streams, notes)
+    const read = transactionsIn(open, options, file, streams ? null : open.ties)
+    const isExact = !open.ties.hasOpenTies && !open.found().needsIndexOrder
+    return { open, read: { ...read, warnings: describeUnusedReadOptions(open, options) }, isExact }
+  }
   try {
-    return transactionsIn(openHistoryFiles(path, options, true), options, file)
+    const streamed = options.merge?.length ? null : attempt(true)
+    if (streamed?.isExact) return streamed
   } catch (error) {
     // Only events that are held can be put in order.
     if (!(error instanceof OrderError)) throw error
-    return transactionsIn(openHistoryFiles(path, options, false), options, file, true)
   }
+  return attempt(false)
 }
 
 /** The same of a history that comes in chunks. */
@@ -66,28 +85,38 @@ export function readTransactions(
   options: Omit<ReadTransactionsOptions, 'onProgress' | 'merge'> & ReadOptions,
 ): ReadTransactions {
   requireOptions('readTransactions', options, transactionOptionNames)
-  const read = readHistory(chunks, optionsIn(options, readOptionNames))
-  return transactionsIn(read, options, options.file, read.isSorted)
+  const open = openFile(chunks, { ...optionsIn(options, readOptionNames), file: options.file })
+  const { history } = readInOrder(open, open.events)
+  return transactionsIn({ ...open, events: history }, options, options.file, open.ties)
 }
 
-/** @param isSorted whether the events are in the order of their times, which may leave that of some events open */
-function transactionsIn(open: OpenHistory, options: ReadTransactionsOptions, file: string, isSorted = false): ReadTransactions {
+/** @param breaker given if the events may be held, so that transactions which touch at an open tie can be made concurrent */
+function transactionsIn(open: OpenHistory, options: ReadTransactionsOptions, file: string, breaker: TieBreaker | null): ReadTransactions {
   let count = 0
   const events = ofOneObject(watched(open.events, () => count++))
   const initial = options.initial ?? open.reading.initial
-  const builder = new TableBuilder(initial === undefined ? {} : { initial })
+  const builder = new TableBuilder(initial === undefined ? {} : { initial, explicitSetup: open.format === 'plume' })
   const model = new ModelEvidence(options.model)
   return placed(file, () => {
-    const given = isSorted ? [...events] : events
-    const ties = isSorted ? tiesIn(given as HistoryEvent<Value>[]) : null
+    const given = breaker === null ? events : [...events]
+    const ties = breaker?.hasOpenTies ? findTieBounds(given as HistoryEvent<Value>[]) : null
     const at = (positions: Int32Array | undefined, event: number | null): number | null =>
       !open.timed || event === null ? null : (positions?.[event] ?? event)
     for (const transaction of transactionsOf(given)) {
       model.add(transaction)
       builder.add({ ...transaction, began: at(ties?.first, transaction.began), ended: at(ties?.last, transaction.ended) })
     }
-    const { format, annotations, setAside, mended } = open
-    return { format, model: model.model, table: builder.finish(), events: count, annotations: annotations.length, setAside, mended }
+    const { format, annotations, setAside, mended, warnings } = open
+    return {
+      format,
+      model: model.model,
+      table: builder.finish(),
+      events: count,
+      annotations: annotations.length,
+      setAside,
+      mended,
+      warnings,
+    }
   })
 }
 

@@ -12,23 +12,27 @@ import { plumeEvents } from '../formats/plume.ts'
 import { polylinEvents, type Ties } from '../formats/polylin.ts'
 import { porcupineJsonEvents, readingOfPorcupineJson } from '../formats/porcupine-json.ts'
 import type { RawEvent } from '../formats/raw-event.ts'
+import { describeAmbiguity, ReadNotes } from '../formats/read-notes.ts'
 import { modelIn, type Recognized, recognize, unrecognized } from '../formats/recognize.ts'
 import { type SetAside, TextSource } from '../formats/text-source.ts'
 import { HistoryClock, type TimesRead, type TimeUnit, TimeUnitEvidence } from '../formats/time-unit.ts'
 import { nilIsValue } from '../formats/write.ts'
 import { ClientEvents } from './client-events.ts'
+import { CompletionOutcomes } from './completion-outcomes.ts'
 import { CompletionEvidence, withCalls } from './completions-alone.ts'
-import { inOrderOfTime } from './event-order.ts'
+import { type IndexedEvent, sortByTime } from './event-order.ts'
 import { fileChunks } from './file-chunks.ts'
 import { independentEvents, TupleEvidence } from './independent.ts'
 import type { Mended } from './mended.ts'
+import { OtherFields } from './other-fields.ts'
+import { TieBreaker } from './ties.ts'
 
 export interface ReadOptions {
   /** What errors call the history, usually the name of its file. */
   readonly file: string
   /** Instead of what the file looks like. */
   readonly format?: FormatName
-  /** Whether operations given as intervals that touch at a point of time overlap; by default they do. */
+  /** Whether two operations overlap if one ends at the time when the other begins; by default they do. */
   readonly ties?: Ties
   /** Whether values are tuples `[key value]` of several objects; by default the first events decide. */
   readonly independent?: boolean
@@ -67,6 +71,8 @@ export interface OpenHistory {
   readonly mended: Mended
   /** Whether tuples `[key value]` are split into `key` and `value`; `null` in formats that have none. */
   readonly independent: boolean | null
+  /** Fields that were ignored or are ambiguous, as far as `events` has come. Only `verifyFile` and its like resolve ambiguities. */
+  readonly warnings: readonly string[]
 }
 
 export interface ReadHistory extends OpenHistory {
@@ -80,7 +86,16 @@ export interface OpenFile extends OpenHistory {
   readonly times: TimesRead
   /** Knows, once all events are read, whether they happened in this order, and which values are missing. */
   readonly clients: ClientEvents
+  readonly ties: TieBreaker
+  /** The `index` field of the event that `events` gave last. */
+  readonly fileIndex: number | undefined
   readonly close: () => void
+}
+
+/** State that the files of one history share. */
+export interface SharedReadState {
+  readonly notes?: ReadNotes
+  readonly clock?: HistoryClock
 }
 
 /** How much of a file is looked at to tell its format, in characters: at first, and at last. */
@@ -95,9 +110,9 @@ const headLengthMax = 1 << 22
 export function openHistory(chunks: Iterable<Uint8Array>, options: ReadOptions): OpenHistory {
   requireOptions('openHistory', options, readOptionNames)
   const file = openFile(chunks, options)
-  const { times: _times, clients, close: _close, events, ...open } = file
+  const { clients, events } = file
   return {
-    ...open,
+    ...publicFields(file),
     events: streamed(events, clients),
     // These change as the events are read.
     get setAside() {
@@ -106,6 +121,9 @@ export function openHistory(chunks: Iterable<Uint8Array>, options: ReadOptions):
     get line() {
       return file.line
     },
+    get warnings() {
+      return file.warnings
+    },
   }
 }
 
@@ -113,21 +131,36 @@ export function openHistory(chunks: Iterable<Uint8Array>, options: ReadOptions):
 export function readHistory(chunks: Iterable<Uint8Array>, options: ReadOptions): ReadHistory {
   requireOptions('readHistory', options, readOptionNames)
   const file = openFile(chunks, options)
-  const read = [...file.events]
-  const { times: _times, clients, close: _close, ...open } = file
-  const isSorted = !clients.order.isOfFile
-  const history = isSorted ? inOrderOfTime(read) : read
-  return { ...open, events: history, history, isSorted }
+  const { history, isSorted } = readInOrder(file, file.events)
+  return { ...publicFields(file), events: history, history, isSorted }
 }
 
-/**
- * Opens a history without a look at the order of its events.
- * @param clock that of the other files, where the history is in several
- */
-export function openFile(chunks: Iterable<Uint8Array>, options: ReadOptions, clock?: HistoryClock): OpenFile {
+function publicFields({ times, clients, ties, fileIndex, close, ...open }: OpenFile): OpenHistory {
+  return open
+}
+
+/** Reads all events of a file, and sorts them if its lines are not in the order in which the events happened. */
+export function readInOrder(
+  file: OpenFile,
+  events: Iterable<HistoryEvent<Value>>,
+): { readonly history: HistoryEvent<Value>[]; readonly isSorted: boolean } {
+  const history: HistoryEvent<Value>[] = []
+  const indexes: (number | undefined)[] = []
+  for (const event of events) {
+    history.push(event)
+    indexes.push(file.fileIndex)
+  }
+  const { order } = file.clients
+  if (order.isOfFile && !order.needsIndexOrder) return { history, isSorted: false }
+  const indexed = history.map((event, i): IndexedEvent => ({ event, fileIndex: indexes[i] }))
+  return { history: sortByTime(indexed, file.ties), isSorted: true }
+}
+
+/** Opens a history whose events come in the order of its lines, except that neighbours with equal times are arranged. */
+export function openFile(chunks: Iterable<Uint8Array>, options: ReadOptions, shared: SharedReadState = {}): OpenFile {
   const source = new TextSource(chunks, options.file)
   try {
-    return opened(source, options, clock)
+    return opened(source, options, shared)
   } catch (error) {
     source.close()
     throw error
@@ -153,34 +186,55 @@ export function readHistoryFile(path: string, options: Partial<ReadOptions> = {}
   return read
 }
 
-function opened(source: TextSource, options: ReadOptions, shared?: HistoryClock): OpenFile {
+function opened(source: TextSource, options: ReadOptions, shared: SharedReadState): OpenFile {
+  const { notes = new ReadNotes() } = shared
   const { format, model, titleLines } = told(source, options)
   const isMarked = format === 'jepsen-edn' && source.text.split(/[{[]/, 1)[0]?.includes(nilIsValue)
   for (let i = 0; i < titleLines; i++) source.setAside(source.nextLine() ?? '')
-  const raw = rawEvents(source, format, model, options.ties ?? 'concurrent')
+  const { ties: tieOption = 'concurrent' } = options
+  const parsed = rawEvents(source, format, model, tieOption, notes)
+  const raw = formats[format].timed ? new OtherFields(source, notes).apply(parsed) : parsed
   const { events, independent, times, areCompletions } = peeked(raw, hasTuples(format) ? options.independent : false, options.timeUnit)
   // Elsewhere a completion does not repeat the argument.
   const areAlone = areCompletions && (format === 'jepsen-edn' || format === 'jepsen-json')
   const mended: Mended = { renumbered: 0, calls: 0 }
-  const clock = shared ?? new HistoryClock(times.unit, format !== 'counterpoint')
+  const reading: Reading = {
+    ...formats[format].reading,
+    ...(isMarked && { nil: 'value' }),
+    ...(format === 'porcupine-json' && readingOfPorcupineJson(model)),
+  }
+  const clock = shared.clock ?? new HistoryClock(times.unit, format !== 'counterpoint')
   const clients = new ClientEvents(source, {
     tuples: independent,
     someKeys: format === 'counterpoint',
     clock,
-    renumber: options.renumber ?? false,
+    // An alternative meaning may turn a completion into an info, after which its process goes on.
+    renumber: options.renumber === true || notes.context.alternatives !== undefined,
     mended,
+    outcomes: new CompletionOutcomes(source, notes, { hasZeroValues: format === 'porcupine-json', startsEmpty: reading.initial === '' }),
   })
-  const last = { line: 0 }
+  const ties = new TieBreaker(tieOption, format !== 'porcupine-json')
+  const last: Position = { line: 0, fileIndex: undefined }
   return {
     format,
     model,
-    reading: {
-      ...formats[format].reading,
-      ...(isMarked && { nil: 'value' }),
-      ...(format === 'porcupine-json' && readingOfPorcupineJson(model)),
-    },
+    reading,
     timed: formats[format].timed && !areAlone,
-    events: accepted(areAlone ? withCalls(events, mended, source) : events, clients, source, last),
+    events: accepted(
+      areAlone ? withCalls(events, mended, source) : events,
+      clients,
+      source,
+      last,
+      format === 'counterpoint' || areAlone ? null : ties,
+    ),
+    get fileIndex() {
+      return last.fileIndex
+    },
+    get warnings() {
+      const ambiguities = notes.ambiguities.filter(({ isAboutObservedFailure }) => !isAboutObservedFailure)
+      return [...notes.warnings, ...ambiguities.map(describeAmbiguity)]
+    },
+    ties,
     get line() {
       return last.line
     },
@@ -210,7 +264,7 @@ function told(source: TextSource, { file, format }: ReadOptions): Recognized {
   }
 }
 
-function rawEvents(source: TextSource, format: FormatName, model: string | null, ties: Ties): Iterable<RawEvent> {
+function rawEvents(source: TextSource, format: FormatName, model: string | null, ties: Ties, notes: ReadNotes): Iterable<RawEvent> {
   switch (format) {
     case 'jepsen-edn':
     case 'porcupine-kv':
@@ -218,13 +272,13 @@ function rawEvents(source: TextSource, format: FormatName, model: string | null,
     case 'jepsen-json':
       return jepsenJsonEvents(source)
     case 'porcupine-json':
-      return porcupineJsonEvents(source)
+      return porcupineJsonEvents(source, notes)
     case 'jepsen-log':
       return jepsenLogEvents(source)
     case 'limo':
-      return limoEvents(source, model)
+      return limoEvents(source, model, notes)
     case 'polylin':
-      return polylinEvents(source, model, ties)
+      return polylinEvents(source, model, ties, notes)
     case 'plume':
       return plumeEvents(source)
     case 'awdit':
@@ -273,18 +327,53 @@ function* joined(first: readonly RawEvent[], rest: Iterator<RawEvent>): Generato
   for (let next = rest.next(); !next.done; next = rest.next()) yield next.value
 }
 
+interface Position {
+  line: number
+  fileIndex: number | undefined
+}
+
+/**
+ * Validates the events, and arranges runs with equal times unless their indexes order them.
+ * @param last is set to the position of each event before it is yielded
+ * @param ties null if the order of the lines decides, as in the files of a recorder
+ */
 function* accepted(
   events: Iterable<RawEvent>,
   clients: ClientEvents,
   source: TextSource,
-  last: { line: number },
+  last: Position,
+  ties: TieBreaker | null,
 ): Generator<HistoryEvent<Value>, void, undefined> {
+  const tied = new Map<HistoryEvent<Value>, RawEvent>()
+  let tiedTime: number | undefined
+  const moveTo = ({ line, index }: RawEvent): void => {
+    last.line = line
+    last.fileIndex = typeof index === 'number' ? index : undefined
+  }
+  function* flush(): Generator<HistoryEvent<Value>, void, undefined> {
+    const group = [...tied.keys()]
+    let index = group[0]?.index ?? 0
+    for (const event of ties?.arrange(group) ?? group) {
+      moveTo(tied.get(event) as RawEvent)
+      yield event.index === index ? event : { ...event, index }
+      index++
+    }
+    tied.clear()
+  }
   try {
     for (const raw of events) {
       const event = clients.accept(raw)
-      last.line = raw.line
-      if (event !== null) yield event
+      if (event === null) continue
+      if (tied.size > 0 && event.time !== tiedTime) yield* flush()
+      if (ties === null || event.time === undefined || clients.order.hasIndexes) {
+        moveTo(raw)
+        yield event
+      } else {
+        tied.set(event, raw)
+        tiedTime = event.time
+      }
     }
+    yield* flush()
   } finally {
     source.close()
   }

@@ -24,3 +24,8 @@ export function* committedEvents(
   end.value = steps
   yield end
 }
+
+/** The events of an aborted transaction with one write. */
+export function abortedEvents(process: number | string, write: RegisterStep, line: number, column: number): RawEvent[] {
+  return ['invoke', 'fail'].map((type) => ({ ...rawEvent(line, column), process, type, f: 'txn', value: [write] }))
+}

@@ -1,20 +1,54 @@
 /** What cannot be judged because the times of a history do not say enough. */
-import type { HistoryJudgement, JudgeOptions, LevelName, Operation, Spec } from '../../../properties/index.ts'
+import { clock } from '../../../core/clock.ts'
+import type { History, HistoryJudgement, JudgeOptions, LevelName, Operation, Spec } from '../../../properties/index.ts'
 import { judge, withTimeLeft } from '../../../properties/verify.ts'
-import { openTies } from './event-order.ts'
 import type { HistoryFiles } from './history-files.ts'
+import { openTiesReason, settleOpenTies } from './ties.ts'
 
-/** Judges operations; a level to which the times give no answer does not apply. */
-export function judgeByTimes(open: HistoryFiles, operations: readonly Operation[], spec: Spec, options: JudgeOptions): HistoryJudgement {
+/**
+ * Checks operations at one level; the level does not apply if the times of the history cannot decide it.
+ * @param history the events of the operations
+ */
+export function judgeByTimes(
+  open: HistoryFiles,
+  history: History,
+  operations: readonly Operation[],
+  spec: Spec,
+  options: JudgeOptions,
+): HistoryJudgement {
   const unjudged = withoutTimes(open, operations, spec, options)
   if (unjudged !== null) return unjudged
+  const started = clock.now()
   const judgement = judge(operations, spec, options)
-  if (judgement.verdict !== 'violated' || !open.found().isSorted) return judgement
-  const left = withTimeLeft({ ...options, evidence: 'any' }, judgement.seconds)
-  const concurrent = judge(withTiesConcurrent(operations), spec, left)
-  if (concurrent.verdict === 'violated') return judgement
-  if (concurrent.verdict === 'unknown') return concurrent
-  return inapplicable(operations, spec, options, openTies)
+  const { decision, level } = judgement
+  if (decision.verdict !== 'violated' || !open.ties.hasOpenTies || ofProcesses.includes(level)) return judgement
+  const elapsed = (): number => (clock.now() - started) / 1000
+  const settled = settleOpenTies(history, open.ties.ordersClients, decision.failing?.process, (events) =>
+    judgeReordered(operations, events, spec, withTimeLeft({ ...options, evidence: 'any' }, elapsed())),
+  )
+  if (settled === 'open') return inapplicable(operations, spec, options, openTiesReason)
+  return { ...(settled === 'confirmed' ? judgement : settled), seconds: elapsed() }
+}
+
+/** Checks the operations as if their events had come in another order. A witness refers to the original operations. */
+function judgeReordered(operations: readonly Operation[], events: History, spec: Spec, options: JudgeOptions): HistoryJudgement {
+  const positions = new Int32Array(events.length)
+  for (const [position, { index }] of events.entries()) positions[index] = position
+  // A write that was not recorded has no call event, and an indeterminate operation has no return event.
+  const moved = operations.map((original) => ({
+    original,
+    call: positions[original.call] ?? original.call,
+    return: positions[original.return] ?? original.return,
+  }))
+  moved.sort((a, b) => a.call - b.call)
+  const reordered = moved.map(({ original, ...interval }, id) => ({ ...original, ...interval, id }))
+  const judgement = judge(reordered, spec, options)
+  const { decision } = judgement
+  if (decision.verdict !== 'holds' || decision.witness === null) return judgement
+  return {
+    ...judgement,
+    decision: { ...decision, witness: decision.witness.map((operation) => moved[operation.id]?.original ?? operation) },
+  }
 }
 
 /** The judgement of a level that depends on how long things took, where the history does not say; `null` where it does, or need not. */
@@ -28,7 +62,7 @@ export function withoutTimes(
   return reason === null ? null : inapplicable(operations, spec, options, reason)
 }
 
-function inapplicable(
+export function inapplicable(
   operations: readonly Operation[],
   spec: Spec,
   { level = 'linearizable' }: JudgeOptions,
@@ -71,23 +105,4 @@ function reasonOf(
   const { doubtful } = times
   if (doubtful === null) return null
   return `its times may be nanoseconds, or ${doubtful} since 1970; choose with --time-unit ns or --time-unit ${doubtful}`
-}
-
-/** At one time all calls come before all returns, also those of one process. */
-function withTiesConcurrent(operations: readonly Operation[]): Operation[] {
-  const moments = operations.flatMap(({ callTime = 0, returnTime = 0, return: end }, i) => [
-    { i, time: callTime, isReturn: 0 },
-    ...(Number.isFinite(end) ? [{ i, time: returnTime, isReturn: 1 }] : []),
-  ])
-  moments.sort((a, b) => a.time - b.time || a.isReturn - b.isReturn)
-  const intervals = operations.map(() => ({ call: 0, return: Number.POSITIVE_INFINITY }))
-  for (const [at, { i, isReturn }] of moments.entries()) {
-    const interval = intervals[i] as (typeof intervals)[number]
-    if (isReturn) interval.return = at
-    else interval.call = at
-  }
-  return operations
-    .map((operation, i) => ({ ...operation, ...intervals[i] }))
-    .sort((a, b) => a.call - b.call)
-    .map((operation, id) => ({ ...operation, id }))
 }

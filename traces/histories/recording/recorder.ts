@@ -129,8 +129,11 @@ export function recorder(options: RecorderOptions = {}): Recorder {
     }
   }
 
-  function push(process: number | string, type: HistoryEvent['type'], { f, key }: RecordedCall, value: Value): void {
-    events.push({ index: events.length, process, type, f, value, ...(key === undefined ? {} : { key }), time: clock() })
+  function push(process: number | string, type: HistoryEvent['type'], { f, input, key }: RecordedCall, value: Value): void {
+    // A recorded result is never an echo. Only a number that equals its argument could be mistaken for one.
+    const looksLikeEcho = type === 'ok' && typeof value === 'number' && value === input
+    const optional = { ...(key !== undefined && { key }), ...(looksLikeEcho && { observed: true }) }
+    events.push({ index: events.length, process, type, f, value, ...optional, time: clock() })
   }
 }
 

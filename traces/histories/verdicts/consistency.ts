@@ -1,9 +1,10 @@
 /** Judges what a test has recorded, and puts the judgement into words for whoever reads the test's failure. */
 import { type OptionNames, requireOptions } from '../../../core/history-options.ts'
+import { plural } from '../../../core/text/quantities.ts'
 import { nothingJudged } from '../../../properties/decision.ts'
 import type { History, HistoryJudgement, Spec, Value, VerifyOptions } from '../../../properties/index.ts'
 import { operationsOf } from '../../../properties/operation.ts'
-import { verify, verifyOptionNames } from '../../../properties/verify.ts'
+import { verifyAndSurvey, verifyOptionNames } from '../../../properties/verify.ts'
 import { showJudgement } from '../drawing/show-history.ts'
 import type { Recorder } from '../recording/recorder.ts'
 import { savedText } from '../recording/save-history.ts'
@@ -25,26 +26,32 @@ export interface JudgedRecording {
   readonly text: () => string
   /** Writes the history where the options say, and says so; an empty text where they say nothing. */
   readonly save: () => string
+  readonly warnings: readonly string[]
+  /** Why a verdict of `holds` would prove nothing, as when every read threw; null if it is meaningful. */
+  readonly vacuity: string | null
 }
 
 /**
  * @throws TypeError unless it is a history or a recorder
  * @throws HistoryError as `verify` does
- * @returns whether nothing in it could be judged, too
+ * @returns also whether no operation could be checked, and whether any read succeeded
  */
 export function consistency<S extends Value>(
   recorded: unknown,
   level: ConsistencyLevel,
   spec: Spec<S>,
   options: ConsistencyOptions = {},
-): JudgedRecording & { readonly isEmpty: boolean } {
+): JudgedRecording & { readonly isEmpty: boolean; readonly hasRead: boolean } {
   requireOptions('matcher', options, consistencyOptionNames)
   const history = historyOf(recorded)
   const { save, ...verifying } = options
-  const judgement = verify(history, spec, { ...verifying, level })
+  const { judgement, survey } = verifyAndSurvey(history, spec as unknown as Spec, { ...verifying, level })
   return {
     verdict: judgement.verdict,
     isEmpty: judgement.decision === nothingJudged,
+    hasRead: survey.hasRead,
+    vacuity: survey.failedReads,
+    warnings: [...judgement.warnings, ...describePendingCalls(recorded)],
     text: () => {
       const operations = operationsOf(history, spec as unknown as Spec, options.reading)
       return showJudgement(judgement, {
@@ -63,12 +70,17 @@ export function historyOf(recorded: unknown): History {
   if (isRecorder(recorded) && Array.isArray(history)) {
     if (history.length === 0) throw new TypeError('the recorder is empty; run the tested operations through it')
     if (!history.some(({ type }) => type === 'ok'))
-      throw new TypeError(
-        'no recorded call succeeded, so there is nothing to check; fix their errors, or pass `recorder.history` if this is intended',
-      )
+      throw new TypeError('no recorded call succeeded, so there is nothing to check; await the calls, or fix their errors')
   }
   if (Array.isArray(history) && history.every(isEvent)) return history
   throw new TypeError('expected a history, or a recorder of one')
+}
+
+/** The warning for a recorder whose calls have not all returned, which usually means that an `await` is missing. */
+export function describePendingCalls(recorded: unknown): string[] {
+  if (!isRecorder(recorded)) return []
+  const pending = recorded.history.reduce((open, { type }) => open + (type === 'invoke' ? 1 : -1), 0)
+  return pending === 0 ? [] : [`The results of ${plural(pending, 'pending call')} were not checked. Is an await missing?`]
 }
 
 function isRecorder(recorded: unknown): recorded is Pick<Recorder, 'history'> {

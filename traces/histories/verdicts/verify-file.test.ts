@@ -52,7 +52,7 @@ describe('the history in a file', () => {
     expect(() => verified(operations(versioned, { value: 'a' }))).toThrow(
       'history.txt:2: get returned a, but {value: a, version: 3} was written: only what is written has the field version; remove it',
     )
-    expect(() => verified(operations({ value: 'a' }, { ok: true, value: 'a' }))).toThrow('only what is read has the field ok; remove it')
+    expect(() => verified(operations({ value: 'a' }, { term: 1, value: 'a' }))).toThrow('only what is read has the field term; remove it')
   })
 
   it('is one of etcd where only that has an operation', () => {

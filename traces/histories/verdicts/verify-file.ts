@@ -2,10 +2,13 @@
  * Judges the history in a file: reads it as its format means it, unless told otherwise, and by the specification that it names or
  * that its operations fit. A file that is too large to hold is judged while it is read.
  */
-import { HistoryError } from '../../../core/history-error.ts'
+
+import { clock } from '../../../core/clock.ts'
+import { HistoryError, isHistoryError } from '../../../core/history-error.ts'
 import { type OptionNames, optionsIn, requireOptions } from '../../../core/history-options.ts'
 import { keyOf } from '../../../core/value.ts'
-import { nothingJudged } from '../../../properties/decision.ts'
+import { nothingJudged, withAmbiguity } from '../../../properties/decision.ts'
+import { HistorySurvey, type StartingPoint } from '../../../properties/history-survey.ts'
 import type {
   Decision,
   HistoryEvent,
@@ -21,21 +24,32 @@ import { LinearizabilityStream } from '../../../properties/linearizability/strea
 import { isWithoutEffect, operationsOf } from '../../../properties/operation.ts'
 import { specs } from '../../../properties/specs/index.ts'
 import { fromUnknownStart } from '../../../properties/unknown-start.ts'
-import { judge, judgeOptionNames } from '../../../properties/verify.ts'
+import { judge, judgeOptionNames, withTimeLeft } from '../../../properties/verify.ts'
 import { type FormatName, formats } from '../formats/formats.ts'
 import type { Ties } from '../formats/polylin.ts'
 import { requireSameFields } from '../formats/porcupine-json.ts'
+import { ReadNotes } from '../formats/read-notes.ts'
 import type { SetAside } from '../formats/text-source.ts'
 import type { TimeUnit } from '../formats/time-unit.ts'
-import { fileChunks } from '../reading/file-chunks.ts'
-import { type HistoryFiles, openHistoryFiles, type ReadFileOptions, readFileOptionNames, sizeOfFile } from '../reading/history-files.ts'
+import { OrderError } from '../reading/event-order.ts'
+import {
+  describeUnusedOptions,
+  describeUnusedReadOptions,
+  type HistoryFiles,
+  openHistoryFiles,
+  type ReadFileOptions,
+  readFileOptionNames,
+  sizeOfFile,
+} from '../reading/history-files.ts'
 import { isTransaction } from '../reading/history-kind.ts'
 import type { Mended } from '../reading/mended.ts'
 import { Peeked } from '../reading/peeked.ts'
 import { placed } from '../reading/placed.ts'
-import { type OpenHistory, openHistory, readOptionNames } from '../reading/read.ts'
+import { type OpenHistory, readOptionNames } from '../reading/read.ts'
+import { openTiesReason, relaxTies, separateOverlaps } from '../reading/ties.ts'
 import { watched } from '../reading/watched.ts'
-import { judgeByTimes, withoutTimes } from '../reading/without-times.ts'
+import { inapplicable, judgeByTimes, withoutTimes } from '../reading/without-times.ts'
+import { reviewAmbiguities } from './ambiguities.ts'
 
 export interface VerifyFileOptions extends Omit<JudgeOptions, 'level'>, ReadFileOptions {
   /** Instead of what the file says, or its operations fit. */
@@ -66,7 +80,7 @@ export interface FileVerdict {
   readonly spec: Spec
   /** What the history left open, and how it was read. */
   readonly reading: Reading
-  /** Of a format that gives intervals: whether those that touch overlap. */
+  /** Whether operations that touch overlap; null unless the format gives intervals, or the option was given and had an effect. */
   readonly ties: Ties | null
   readonly independent: boolean | null
   /** The unit in which its times were read; `ns` by default. */
@@ -107,7 +121,54 @@ export function verifyFile(path: string, options: VerifyFileOptions = {}): FileV
   const whole = merge.length > 0 ? 'files are merged as a whole' : whyHeld(levels, options.reading)
   if (options.stream && whole !== null) throw new HistoryError('option', `${whole}; remove --stream`)
   const streams = options.stream ?? (whole === null && sizeOfFile(path) >= streamedFrom)
-  const open = openHistoryFiles(path, options, streams)
+  const { spec, initial = options.reading?.initial } = options
+  const hasCustomSpec = spec !== undefined && specs.get(spec.name)?.operations !== spec.operations
+  const notes = new ReadNotes({ initial, hasCustomSpec })
+  const found = checkFile(path, options, streams, notes)
+  const verdictsOf = ({ judgements }: FileVerdict): HistoryJudgement['verdict'][] => judgements.map(({ verdict }) => verdict)
+  const { fail = 'did-not-happen' } = found.reading
+  const observesFailures = (typeof fail === 'string' ? [fail] : Object.values(fail)).includes('observed')
+  const { doubts, warnings } = reviewAmbiguities(
+    notes,
+    verdictsOf(found),
+    (other) => verdictsOf(checkAlternative(path, { ...options, spec: found.spec, evidence: 'any' }, streams, other)),
+    observesFailures,
+  )
+  return {
+    ...found,
+    judgements: found.judgements.map((judgement, i) => (doubts[i] ? withAmbiguity(judgement, doubts[i]) : judgement)),
+    warnings: [...notes.warnings, ...warnings, ...found.warnings],
+  }
+}
+
+/** If another field supplies the times, a file that could be streamed may have to be sorted. */
+function checkAlternative(path: string, options: VerifyFileOptions, streams: boolean, notes: ReadNotes): FileVerdict {
+  try {
+    return checkFile(path, options, streams, notes)
+  } catch (error) {
+    if (!(error instanceof OrderError)) throw error
+    return checkFile(path, options, false, notes)
+  }
+}
+
+/** One reading of a file, and what it is checked against. */
+interface Check {
+  readonly open: HistoryFiles
+  /** The events of `open`; each is added to `survey` as it is read. */
+  readonly events: Iterable<HistoryEvent<Value>>
+  readonly survey: HistorySurvey
+  readonly reading: Reading
+  readonly isInitialExplicit: boolean
+  readonly options: JudgeOptions
+}
+
+interface Checked extends Pick<FileVerdict, 'judgements' | 'operations' | 'unwrittenReads' | 'warnings'> {
+  readonly initial: Value | undefined
+}
+
+function checkFile(path: string, options: VerifyFileOptions, streams: boolean, notes: ReadNotes): FileVerdict {
+  const { levels = ['linearizable'], merge = [] } = options
+  const open = openHistoryFiles(path, options, streams, notes)
   const { file } = open
   let events = 0
   const peeked = new Peeked(open.events, () => events++)
@@ -115,43 +176,62 @@ export function verifyFile(path: string, options: VerifyFileOptions = {}): FileV
     throw new HistoryError('option', `${file}: its transactions have no times; choose an isolation level, such as --level serializable`)
   const spec = options.spec ?? specOf(open, peeked, file)
   const reading = readingOf(open.reading, options, spec)
-  const { initial } = reading
-  const judged = { ...optionsIn(options, withoutLevel), ...(initial === undefined ? {} : { initial }) }
-  let unknownReads = 0
-  let failedOperations = 0
-  const read = watched(peeked, ({ type, f, value }) => {
-    if (type === 'fail' && isWithoutEffect(f, value, reading)) failedOperations++
-    if (reading.nil === 'unknown' && type === 'ok' && value === null && spec.observers.has(f)) unknownReads++
+  const survey = new HistorySurvey(spec)
+  const counts = { failures: 0, failedOperations: 0, nulls: 0, unknownReads: 0 }
+  const read = watched(peeked, (event) => {
+    const { type, f, value, observed } = event
+    survey.add(event)
+    if (type === 'fail' || value === false) counts.failures++
+    if (type === 'fail' && isWithoutEffect(f, event, reading)) counts.failedOperations++
+    if (value !== null || type !== (spec.observers.has(f) ? 'ok' : 'invoke')) return
+    counts.nulls++
+    if (reading.nil === 'unknown' && type === 'ok' && observed !== true) counts.unknownReads++
   })
-  const again = (): OpenHistory => openHistory(fileChunks(path, file), { ...optionsIn(options, readOptionNames), file })
-  const judgeIt = (): Pick<FileVerdict, 'judgements' | 'operations' | 'unwrittenReads'> => {
-    if (!streams) return held(open, read, spec, reading, levels, judged)
-    const judgement = withoutTimes(open, [], spec, judged) ?? streamed(read, spec, reading, judged)
-    open.requireFor(spec, reading, judgement.verdict === 'holds' || judgement.decision === nothingJudged)
-    return { judgements: [withEvidence(judgement, () => again().events, events, spec, reading, judged)], operations: null }
-  }
-  const found = placed(file, judgeIt, (event) => (merge.length > 0 || open.found().isSorted ? undefined : lineOf(again(), event)))
+  const isInitialExplicit = notes.context.initial !== undefined
+  const check: Check = { open, events: read, survey, reading, isInitialExplicit, options: optionsIn(options, withoutLevel) }
+  const reopen = (): HistoryFiles => openHistoryFiles(path, { ...optionsIn(options, readOptionNames), file }, true, notes)
+  const checked = placed(
+    file,
+    () => (streams ? checkStreamed(check, reopen, sizeOfFile(path) < streamedFrom) : checkHeld(check, levels)),
+    (event) => (merge.length > 0 || open.found().isSorted ? undefined : lineOf(reopen(), event)),
+  )
+  if (checked === null) return checkFile(path, options, false, notes)
+  const { initial, warnings, ...found } = checked
   const { format, independent, annotations, setAside, mended, times } = open
-  const { ties = 'concurrent' } = options
   const { isSorted, isOneClient } = open.found()
+  const given = options.reading ?? {}
+  const unusedOptions = [
+    ...describeUnusedReadOptions(open, options),
+    ...describeUnusedOptions([
+      ['--fail', given.fail !== undefined && counts.failures === 0, 'no operation failed'],
+      ['--nil', given.nil !== undefined && counts.nulls === 0, 'no read returned nil'],
+      [
+        '--never-written',
+        given.neverWritten === 'ignored' && found.unwrittenReads === 0,
+        'no read returned a value that was never written',
+      ],
+    ]),
+  ]
+  // A stream that stops early has not seen the events to which an option may apply.
+  const isComplete = !streams || found.judgements.every(({ verdict }) => verdict === 'holds')
   return {
     file,
     format,
     model: spec.name,
     spec,
-    reading,
-    ties: format === 'polylin' ? ties : null,
+    reading: initial === undefined ? reading : { ...reading, initial },
+    ties: format === 'polylin' ? (options.ties ?? 'concurrent') : open.ties.hasTies ? (options.ties ?? null) : null,
     independent,
     timeUnit: times.unit,
     isSorted,
     isOneClient,
-    failedOperations,
-    unknownReads,
+    failedOperations: counts.failedOperations,
+    unknownReads: counts.unknownReads,
     events,
     annotations: annotations.length,
     setAside,
     mended,
-    warnings: [],
+    warnings: [...new Set(warnings), ...(isComplete ? [...survey.warnings, ...unusedOptions] : [])],
     ...found,
   }
 }
@@ -187,25 +267,87 @@ function whyHeld(levels: readonly LevelName[], { neverWritten }: Reading = {}): 
   return neverWritten === 'ignored' ? 'only the whole history shows which values are never written' : null
 }
 
-function held(
-  open: HistoryFiles,
-  events: Iterable<HistoryEvent<Value>>,
-  spec: Spec,
-  reading: Reading,
-  levels: readonly LevelName[],
-  options: JudgeOptions,
-): Pick<FileVerdict, 'judgements' | 'operations' | 'unwrittenReads'> {
-  const history = [...events]
+function withInitial<T extends object>(options: T, { initial }: StartingPoint): T {
+  return initial === undefined ? options : { ...options, initial }
+}
+
+function checkHeld(check: Check, levels: readonly LevelName[]): Checked {
+  const { open, survey } = check
+  const history = [...check.events]
+  const start = survey.resolveMissingKey(check.reading.initial, check.isInitialExplicit)
+  const { spec, initial } = start
+  const [reading, options] = [withInitial(check.reading, start), withInitial(check.options, start)]
   open.requireFor(spec, reading, true)
   const operations = operationsOf(history, spec, reading)
-  const judgements = levels.map((level) => {
-    const judgement = judgeByTimes(open, operations, spec, { ...options, level })
-    return isStartKnown(spec, options) ? judgement : fromUnknownStart(judgement, operations, spec, options, history)
+  survey.updateResults.requireNoFailure()
+  const reviews = levels.map((level) => {
+    const first = judgeByTimes(open, history, operations, spec, { ...options, level })
+    const judgement = isStartKnown(spec, options) ? first : fromUnknownStart(first, operations, spec, options, history)
+    return survey.updateResults.review(judgement, spec, initial ?? spec.initial, (other) =>
+      judgeByTimes(open, history, operations, other, withTimeLeft({ ...options, level, evidence: 'any' }, judgement.seconds)),
+    )
   })
+  const judgements = reviews.map(({ judgement }) => judgement)
   if (open.format === 'porcupine-json' && judgements.some(({ verdict }) => verdict !== 'holds')) requireSameFields(operations, spec)
   const isPart = reading.neverWritten === 'ignored'
   const all = isPart ? operationsOf(history, spec, { ...reading, neverWritten: 'violation' }) : operations
-  return { judgements, operations, unwrittenReads: all.length - operations.filter(({ call }) => call >= 0).length }
+  const unwrittenReads = all.length - operations.filter(({ call }) => call >= 0).length
+  return { judgements, operations, unwrittenReads, initial, warnings: reviews.flatMap(({ warnings }) => warnings) }
+}
+
+/**
+ * @param reopen starts another pass over the file
+ * @param canHold whether the file is small enough to be held
+ * @returns null if the file can be held, and only that decides the order of its events with equal times
+ */
+function checkStreamed(check: Check, reopen: () => HistoryFiles, canHold: boolean): Checked | null {
+  const { open, survey, isInitialExplicit } = check
+  const resolveStart = (): StartingPoint => survey.resolveMissingKey(check.reading.initial, isInitialExplicit)
+  let start = resolveStart()
+  let length = 0
+  const pass = (events: Iterable<HistoryEvent<Value>>, spec: Spec = start.spec): HistoryJudgement =>
+    streamed(events, spec, withInitial(check.reading, start), check.options)
+  const countedPass = (events: Iterable<HistoryEvent<Value>>): HistoryJudgement => {
+    length = 0
+    return pass(watched(events, () => length++))
+  }
+  let judgement = withoutTimes(open, [], start.spec, check.options) ?? countedPass(check.events)
+  open.requireFor(start.spec, check.reading, judgement.verdict === 'holds' || judgement.decision === nothingJudged)
+  survey.updateResults.requireNoFailure()
+  if (judgement.verdict === 'holds' && resolveStart().spec !== start.spec) {
+    start = resolveStart()
+    judgement = countedPass(reopen().events)
+  }
+  const { spec, initial } = start
+  const { needsIndexOrder, hasIndexes, timeless } = open.found()
+  // A field that was reported as ignored may be a timestamp too.
+  const mayBeUnsorted = !hasIndexes && (timeless === null || open.warnings.length > 0)
+  if (judgement.verdict === 'violated' && mayBeUnsorted) requireSortedRest(reopen())
+  const hasOpenTies = open.ties.hasOpenTies && judgement.verdict === 'violated'
+  if (canHold && (needsIndexOrder || hasOpenTies)) return null
+  if (hasOpenTies) {
+    // Renaming processes would change the meaning of a specification that looks at them.
+    const relaxed = spec.perProcess ? null : pass(separateOverlaps(relaxTies(reopen().events, open.ties.ordersClients)))
+    if (relaxed?.verdict !== 'violated') judgement = inapplicable([], spec, check.options, `${openTiesReason}, or add --no-stream`)
+  }
+  const [reading, options] = [withInitial(check.reading, start), withInitial(check.options, start)]
+  const explained = withEvidence(judgement, () => reopen().events, length, spec, reading, options)
+  const review = survey.updateResults.review(explained, spec, initial ?? spec.initial, (other) => pass(reopen().events, other))
+  const unsorted = needsIndexOrder ? ['The field "index" was ignored, because a streamed file cannot be sorted by it.'] : []
+  return { judgements: [review.judgement], operations: null, initial, warnings: [...unsorted, ...review.warnings] }
+}
+
+/**
+ * A violation in the beginning of a file is none if a later line has an earlier time, as in the concatenated logs of several clients.
+ * @throws OrderError
+ */
+function requireSortedRest({ events }: HistoryFiles): void {
+  try {
+    for (const _ of events);
+  } catch (error) {
+    // Damage after the violation, such as a truncated last line, does not undo it.
+    if (error instanceof OrderError || !isHistoryError(error)) throw error
+  }
 }
 
 /** A specification of the user's own says how its objects start; those of the library have only a default. */
@@ -214,7 +356,7 @@ function isStartKnown(spec: Spec, { initial }: JudgeOptions): boolean {
 }
 
 function streamed(events: Iterable<HistoryEvent<Value>>, spec: Spec, reading: Reading, { limits = {} }: JudgeOptions): HistoryJudgement {
-  const started = performance.now()
+  const started = clock.now()
   const stream = new LinearizabilityStream(spec, { reading, limits })
   for (const event of events) {
     stream.push(event)
@@ -228,7 +370,7 @@ function streamed(events: Iterable<HistoryEvent<Value>>, spec: Spec, reading: Re
     operations: stream.operations,
     objects: stream.objects,
     algorithm: decision.algorithm,
-    seconds: (performance.now() - started) / 1000,
+    seconds: (clock.now() - started) / 1000,
     ...(stream.key === undefined ? {} : { key: stream.key }),
     decision,
   }

@@ -1,13 +1,15 @@
 /** Judges the transactions in a file: its format and kind are told as for other histories, and it is read without holding its events. */
 import { HistoryError } from '../../../core/history-error.ts'
 import { optionsIn, requireOptions } from '../../../core/history-options.ts'
-import type { IsolationJudgement, IsolationOptions, Value } from '../../../properties/index.ts'
+import type { IsolationJudgement, IsolationOptions, LevelJudgement, Value } from '../../../properties/index.ts'
 import { isolationOptionNames, judgeIsolation } from '../../../properties/isolation/judge-isolation.ts'
 import type { FormatName } from '../formats/formats.ts'
+import { ReadNotes } from '../formats/read-notes.ts'
 import type { SetAside } from '../formats/text-source.ts'
 import { historyName, type ReadFileOptions } from '../reading/history-files.ts'
 import type { Mended } from '../reading/mended.ts'
-import { readTransactionsFile, type TransactionModel, transactionOptionNames } from '../reading/read-transactions.ts'
+import { type ReadTransactions, readTransactionsWith, type TransactionModel, transactionOptionNames } from '../reading/read-transactions.ts'
+import { reviewAmbiguities } from './ambiguities.ts'
 
 export interface VerifyTransactionsOptions extends IsolationOptions, ReadFileOptions {
   /** Instead of what the first steps show. */
@@ -46,10 +48,10 @@ export function verifyTransactionsFile(path: string, options: VerifyTransactions
   requireOptions('verifyTransactionsFile', options, { ...isolationOptionNames, ...transactionOptionNames })
   const file = historyName(path, options)
   const { neverWritten = 'violation', versions } = options
-  const { format, model, table, events, annotations, setAside, mended } = readTransactionsFile(
-    path,
-    optionsIn(options, transactionOptionNames),
-  )
+  const notes = new ReadNotes()
+  const readWith = (given: ReadNotes): ReadTransactions =>
+    readTransactionsWith(path, optionsIn(options, transactionOptionNames), given).read
+  const { format, model, table, events, annotations, setAside, mended, warnings } = readWith(notes)
   if (versions !== undefined && model === 'list-append')
     throw new HistoryError(
       'option',
@@ -57,6 +59,10 @@ export function verifyTransactionsFile(path: string, options: VerifyTransactions
     )
   if (options.initial !== undefined && model === 'list-append')
     throw new HistoryError('option', `--initial: only for rw-register; the lists of list-append start empty; remove it`)
+  const judging = optionsIn(options, isolationOptionNames)
+  const judgement = judgeIsolation(table, judging)
+  const verdictsOf = ({ levels }: IsolationJudgement): LevelJudgement['verdict'][] => levels.map(({ verdict }) => verdict)
+  const review = reviewAmbiguities(notes, verdictsOf(judgement), (other) => verdictsOf(judgeIsolation(readWith(other).table, judging)))
   return {
     kind: 'transactions',
     file,
@@ -67,7 +73,7 @@ export function verifyTransactionsFile(path: string, options: VerifyTransactions
     setAside,
     mended,
     reading: { neverWritten, ...(versions && { versions }), ...(options.initial === undefined ? {} : { initial: options.initial }) },
-    warnings: [],
-    judgement: judgeIsolation(table, optionsIn(options, isolationOptionNames)),
+    warnings: [...notes.warnings, ...review.warnings, ...warnings],
+    judgement,
   }
 }

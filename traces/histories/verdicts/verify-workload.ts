@@ -1,15 +1,19 @@
 /** Judges the history in a file by the invariant of its workload: that of a bank, a counter, a set, a long fork or logs of messages. */
+
+import { clock } from '../../../core/clock.ts'
 import { HistoryError } from '../../../core/history-error.ts'
 import { requireOptions } from '../../../core/history-options.ts'
 import { isList, isRecord, showValue } from '../../../core/value.ts'
 import type { HistoryEvent, Value, WorkloadDecision, WorkloadName } from '../../../properties/index.ts'
 import { workloads } from '../../../properties/isolation/workloads/index.ts'
 import type { FormatName } from '../formats/formats.ts'
+import { ReadNotes } from '../formats/read-notes.ts'
 import type { SetAside } from '../formats/text-source.ts'
-import { openTies, withTiesConcurrent } from '../reading/event-order.ts'
-import { openHistoryFiles, type ReadFileOptions, readFileOptionNames } from '../reading/history-files.ts'
+import { describeUnusedReadOptions, openHistoryFiles, type ReadFileOptions, readFileOptionNames } from '../reading/history-files.ts'
 import type { Mended } from '../reading/mended.ts'
 import { placed } from '../reading/placed.ts'
+import { openTiesReason, separateOverlaps, settleOpenTies } from '../reading/ties.ts'
+import { reviewAmbiguities } from './ambiguities.ts'
 import { workloadOf } from './workload-of.ts'
 
 export interface VerifyWorkloadOptions extends ReadFileOptions {
@@ -49,8 +53,17 @@ export interface WorkloadVerdict {
  */
 export function verifyWorkloadFile(path: string, options: VerifyWorkloadOptions = {}): WorkloadVerdict {
   requireOptions('verifyWorkloadFile', options, { ...readFileOptionNames, model: true, initial: true, negativeBalances: true })
+  const notes = new ReadNotes()
+  const found = checkWorkload(path, options, notes)
+  const review = reviewAmbiguities(notes, [found.decision.verdict], (other) => [
+    checkWorkload(path, { ...options, model: found.model }, other).decision.verdict,
+  ])
+  return { ...found, warnings: [...notes.warnings, ...review.warnings, ...found.warnings] }
+}
+
+function checkWorkload(path: string, options: VerifyWorkloadOptions, notes: ReadNotes): WorkloadVerdict {
   const { initial, negativeBalances } = options
-  const open = openHistoryFiles(path, options, false)
+  const open = openHistoryFiles(path, options, false, notes)
   const { file } = open
   if (!open.timed)
     throw new HistoryError('option', `${file}: its transactions have no times; choose an isolation level, such as --level serializable`)
@@ -59,11 +72,14 @@ export function verifyWorkloadFile(path: string, options: VerifyWorkloadOptions 
   const model = options.model ?? workloadOf(history)
   if (model === null)
     throw new HistoryError('option', `${file}: ${untold(history)}; choose one with --model: ${Object.keys(workloads).join(', ')}`)
-  const started = performance.now()
+  const started = clock.now()
   const found = placed(file, () => judged(model, history, options))
-  const isOfTies =
-    found.verdict === 'violated' && open.found().isSorted && judged(model, withTiesConcurrent(history), options).verdict !== 'violated'
-  const decision: WorkloadDecision = isOfTies ? { ...found, verdict: 'unknown', findings: [], counts: new Map(), note: openTies } : found
+  const settled =
+    found.verdict === 'violated' && open.ties.hasOpenTies
+      ? settleOpenTies(history, open.ties.ordersClients, undefined, (events) => judged(model, [...separateOverlaps(events)], options))
+      : 'confirmed'
+  const undecided: WorkloadDecision = { ...found, verdict: 'unknown', findings: [], counts: new Map(), note: openTiesReason }
+  const decision = settled === 'confirmed' ? found : settled === 'open' ? undecided : settled
   return {
     kind: 'workload',
     file,
@@ -75,9 +91,9 @@ export function verifyWorkloadFile(path: string, options: VerifyWorkloadOptions 
     mended: open.mended,
     history,
     options: { ...(initial === undefined ? {} : { initial }), ...(negativeBalances === undefined ? {} : { negativeBalances }) },
-    warnings: [],
+    warnings: describeUnusedReadOptions(open, options),
     decision,
-    seconds: (performance.now() - started) / 1000,
+    seconds: (clock.now() - started) / 1000,
   }
 }
 

@@ -24,10 +24,19 @@ export function bankErrors(history: readonly HistoryEvent<Value>[]): Record<stri
       .flatMap(({ input }) => [input as { from: number; to: number }].flatMap(({ from, to }) => [String(from), String(to)]))
     const accounts = first === undefined ? [] : balancesOf(first).map(([account]) => account)
     const balances = balancesOf(read)
+    const moved = (account: string): number =>
+      all
+        .filter(({ f, completion, from }) => f === 'transfer' && completion !== 'fail' && from < read.to)
+        .map(({ input }) => input as { from: number; to: number; amount: number })
+        .filter(({ from, to }) => [String(from), String(to)].includes(account))
+        .reduce((total, { amount }) => total + amount, 0)
+    const isGone = ([account, balance]: [string, number | null]): boolean =>
+      balances.every(([shown]) => shown !== account) && Math.abs(balance ?? 0) > moved(account)
     if (balances.some(([, balance]) => (balance ?? 0) < 0)) count('negative-balance')
     if (balances.some(([account]) => !accounts.includes(account) && !named.includes(account))) count('wrong-accounts')
     else if (balances.some(([, balance]) => balance === null)) count('null-balance')
     else if (first !== undefined && sum(read) !== sum(first)) count(balances.length < accounts.length ? 'wrong-accounts' : 'wrong-total')
+    else if (first !== undefined && balancesOf(first).some(isGone)) count('wrong-accounts')
   }
   return counts
 }

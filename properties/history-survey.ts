@@ -1,0 +1,112 @@
+/**
+ * Collects, in one pass over a history, the facts that decide how it is interpreted and that its warnings report. It works on events
+ * and uses bounded memory, so held and streamed histories are treated alike.
+ */
+import { plural } from '../core/text/quantities.ts'
+import { isList, type Value } from '../core/value.ts'
+import type { HistoryEvent } from './history.ts'
+import { returnsValue } from './operation.ts'
+import { classifyResult } from './result-convention.ts'
+import type { Spec } from './spec.ts'
+import { keyValue, keyValueWithEmptyAsMissing } from './specs/key-value.ts'
+import { UpdateResults } from './update-results.ts'
+
+interface CallCount {
+  invoked: number
+  succeeded: number
+}
+
+export interface StartingPoint {
+  readonly spec: Spec
+  readonly initial: Value | undefined
+}
+
+export class HistorySurvey {
+  readonly updateResults: UpdateResults
+  readonly #spec: Spec
+  readonly #open = new Map<number | string, HistoryEvent>()
+  readonly #calls = new Map<string, CallCount>()
+  readonly #echoing = new Set<string>()
+  #hasRealResults = false
+  #readsNull = false
+  #storesEmptyText = false
+
+  constructor(spec: Spec) {
+    this.#spec = spec
+    this.updateResults = new UpdateResults(spec)
+  }
+
+  add(event: HistoryEvent): void {
+    const { process, type, f, value = null } = event
+    if (type === 'invoke') {
+      this.#open.set(process, event)
+      const count = this.#calls.get(f)
+      if (count === undefined) this.#calls.set(f, { invoked: 1, succeeded: 0 })
+      else count.invoked++
+      const written = f === 'cas' && isList(value as Value) ? (value as readonly Value[])[1] : value
+      if (written === '' && f !== 'delete' && !this.#spec.observers.has(f)) this.#storesEmptyText = true
+      return
+    }
+    const invocation = this.#open.get(process)
+    this.#open.delete(process)
+    if (invocation === undefined || type !== 'ok') return
+    ;(this.#calls.get(invocation.f) as CallCount).succeeded++
+    if (this.#spec.observers.has(invocation.f)) {
+      if (value === null) this.#readsNull = true
+      else if (value === '' && event.observed === true) this.#storesEmptyText = true
+      return
+    }
+    const kind = classifyResult(invocation, event, this.#spec)
+    if (kind === 'real') this.#hasRealResults = true
+    else if (kind === 'echo') this.#echoing.add(invocation.f)
+    this.updateResults.add(invocation, event)
+  }
+
+  /**
+   * A map whose keys start as `""` spells "missing" that way, so a deleted key reads as `""` too, and null means the same. If the
+   * history both stores `""` and reads null, it distinguishes the two, and a missing key is null.
+   * @param isExplicit whether the user gave the initial value, rather than the format
+   */
+  resolveMissingKey(initial: Value | undefined, isExplicit: boolean): StartingPoint {
+    const spec = this.#spec
+    if (spec !== keyValue || initial !== '') return { spec, initial }
+    if (this.#storesEmptyText && this.#readsNull) return { spec, initial: isExplicit ? initial : null }
+    return { spec: keyValueWithEmptyAsMissing, initial }
+  }
+
+  /** The observers that were invoked or, if there are none, the other operations that return a value, such as `dequeue`. */
+  #countReads(): [f: string, count: CallCount][] {
+    const spec = this.#spec
+    const calls = [...this.#calls]
+    const observers = calls.filter(([f]) => spec.observers.has(f))
+    return observers.length > 0 ? observers : calls.filter(([f]) => spec.results?.has(f) || returnsValue(spec, f))
+  }
+
+  get hasRead(): boolean {
+    return this.#countReads().some(([, { succeeded }]) => succeeded > 0)
+  }
+
+  /** Explains that reads were invoked but none succeeded; null if one did, or if there were none. */
+  get failedReads(): string | null {
+    const reads = this.#countReads()
+    if (reads.length === 0 || this.hasRead) return null
+    const invoked = reads.reduce((sum, [, count]) => sum + count.invoked, 0)
+    return `no read succeeded: ${plural(invoked, 'call')} of ${reads.map(([f]) => f).join(' or ')} failed or never completed`
+  }
+
+  get warnings(): string[] {
+    const { failedReads } = this
+    const echoes = this.#echoing.size > 0 && !this.#hasRealResults
+    return [
+      ...(failedReads === null ? [] : [`The verdict says little, because ${failedReads}.`]),
+      ...(echoes ? [describeEchoes([...this.#echoing])] : []),
+    ]
+  }
+}
+
+function describeEchoes(names: readonly string[]): string {
+  return (
+    `Every result of ${names.join(' and ')} equals its argument, so the results were read as echoes (Jepsen's convention) and not ` +
+    'checked. If they are real results, add the field "observed": true to the completions.'
+  )
+}

@@ -1,0 +1,157 @@
+/**
+ * Reviews the values returned by updates whose specification accepts any result, such as `put`. They may be acknowledgements, version
+ * numbers or previous values; the history does not say which. A history holds only if they cannot be previous values, or are correct ones.
+ */
+import { HistoryError } from '../core/history-error.ts'
+import { equal, isList, keyOf, showValue, type Value } from '../core/value.ts'
+import { type HistoryJudgement, withAmbiguity } from './decision.ts'
+import type { HistoryEvent } from './history.ts'
+import { reportsFailure } from './outcome-fields.ts'
+import { outcomesOf } from './outcomes.ts'
+import { acknowledgement, isDone } from './signature.ts'
+import type { Apply, Operation, Spec } from './spec.ts'
+
+interface Update {
+  readonly f: string
+  readonly key: Value
+  readonly input: Value
+  readonly output: Value
+  readonly event: number
+}
+
+/** Updates that are kept to decide what the results are. The check of previous values covers the whole history. */
+const sampleLimit = 50_000
+
+export class UpdateResults {
+  readonly #spec: Spec
+  /** The operations whose results the specification does not check. */
+  readonly #unchecked: ReadonlySet<string>
+  readonly #updates: Update[] = []
+  /** The operations that returned more than an acknowledgement, each with its first such update. */
+  readonly #informative = new Map<string, Update>()
+
+  constructor(spec: Spec) {
+    this.#spec = spec
+    const unchecked = Object.entries(spec.signatures ?? {}).filter(
+      ([, { returns, refuses }]) => returns === acknowledgement || (returns === undefined && refuses === true && spec.results?.size === 0),
+    )
+    this.#unchecked = new Set(unchecked.map(([f]) => f))
+  }
+
+  add(invocation: HistoryEvent, completion: HistoryEvent): void {
+    const { f, key = null } = invocation
+    if (!this.#unchecked.has(f)) return
+    const output = (completion.value ?? null) as Value
+    // The completion of an update invoked with null may name its argument.
+    const input = (invocation.value ?? (f === 'delete' ? null : output)) as Value
+    const update = { f, key, input, output, event: completion.index }
+    const isFirstInformative = !this.#informative.has(f) && output !== '' && output !== false && !isDone(output, input)
+    if (isFirstInformative) this.#informative.set(f, update)
+    if (isFirstInformative || this.#updates.length < sampleLimit) this.#updates.push(update)
+  }
+
+  /** @throws HistoryError `history-operation` for an update that completed with `ok` but returned an error */
+  requireNoFailure(): void {
+    if (this.#informative.size === 0) return
+    const written = this.#writtenValues()
+    const failed = this.#updates.find(({ f, output }) => f !== 'append' && reportsFailure(output) && !written.has(keyOf(output)))
+    if (failed === undefined) return
+    const problem = `${failed.f} completed with ok, but its value ${showValue(failed.output, 60)} reports a failure`
+    const remedy = 'record it as fail if it certainly had no effect, otherwise as info'
+    throw new HistoryError('history-operation', `event ${failed.event}: ${problem}; ${remedy}`, failed.event)
+  }
+
+  /**
+   * @param spec the specification that `judgement` used
+   * @param judgeWith checks the same history at the same level against another specification
+   */
+  review(
+    judgement: HistoryJudgement,
+    spec: Spec,
+    initial: Value,
+    judgeWith: (spec: Spec) => HistoryJudgement,
+  ): { readonly judgement: HistoryJudgement; readonly warnings: readonly string[] } {
+    const names = [...this.#informative.keys()]
+    const suspects = this.#spec.access === null ? [] : names.filter((f) => this.#mayBePrevious(f, initial))
+    // Only these levels define the value that a write replaces.
+    const isOrdered = judgement.level === 'linearizable' || judgement.level === 'sequential'
+    const ignored = names.filter((f) => !isOrdered || judgement.verdict !== 'holds' || !suspects.includes(f))
+    const warnings = ignored.map((f) => `The values that ${f} returned, such as ${this.#example(f)}, were not checked.`)
+    if (judgement.verdict !== 'holds' || suspects.length === 0) return { judgement, warnings }
+    const appendModes: readonly AppendResult[] = suspects.includes('append') ? ['previous', 'new'] : ['previous']
+    const isExplained = isOrdered
+      ? appendModes.some((mode) => judgeWith(withCheckedResults(spec, suspects, mode)).verdict === 'holds')
+      : this.#returnsOnlyWrittenValues(suspects, initial)
+    if (isExplained) return { judgement, warnings }
+    const reason =
+      `it holds only if the values that ${suspects.join(' and ')} returned are ignored: they are not the arguments, and were not ` +
+      'confirmed to be the previous values of their keys; if they do not matter, record null as the value of these completions'
+    return { judgement: withAmbiguity(judgement, reason), warnings }
+  }
+
+  #example(f: string): string {
+    return showValue(this.#informative.get(f)?.output ?? null, 40)
+  }
+
+  #writtenValues(): Set<string> {
+    return new Set(this.#updates.map(({ input }) => keyOf(input)))
+  }
+
+  #returnsOnlyWrittenValues(names: readonly string[], initial: Value): boolean {
+    const written = this.#writtenValues().add(keyOf(initial))
+    return this.#updates.every(({ f, input, output }) => !names.includes(f) || isDone(output, input) || written.has(keyOf(output)))
+  }
+
+  #mayBePrevious(f: string, initial: Value): boolean {
+    const updates = this.#updates.filter((update) => update.f === f)
+    const outputs = updates.map(({ output }) => output)
+    const written = this.#writtenValues()
+    const isWritten = (output: Value): boolean => written.has(keyOf(output))
+    // A constant, such as "STORED" or one affected row, is an acknowledgement.
+    if (outputs.every((output) => equal(output, outputs[0] ?? null))) return false
+    if (f === 'delete' && outputs.every(isBit)) return true
+    const shapes = new Set(this.#updates.map(({ input }) => shapeOf(input)))
+    if (!outputs.some((output) => output !== null && output !== '' && shapes.has(shapeOf(output)))) return false
+    // Version numbers and tags never repeat for a key, and the first update has one too.
+    const isUnique = new Set(updates.map(({ key, output }) => keyOf([key, output]))).size === updates.length
+    if (!isUnique || outputs.some((output) => output === null || equal(output, initial))) return true
+    return outputs.some(isWritten) && !areConsecutive(outputs, this.#updates.length)
+  }
+}
+
+type AppendResult = 'previous' | 'new'
+
+function isBit(value: Value): boolean {
+  return value === 0 || value === 1
+}
+
+function shapeOf(value: Value): string {
+  if (value === null || typeof value !== 'object') return value === null ? 'null' : typeof value
+  return isList(value) ? 'list' : Object.keys(value).sort().join()
+}
+
+/** Whether the values can come from a counter that `updates` operations have incremented. */
+function areConsecutive(values: readonly Value[], updates: number): boolean {
+  const numbers = values.filter((value) => typeof value === 'number').sort((a, b) => a - b)
+  return numbers.length === values.length && (numbers.at(-1) ?? 0) - (numbers[0] ?? 0) < updates
+}
+
+/** The specification in which the named updates return the value that they replace. */
+function withCheckedResults(spec: Spec, names: readonly string[], appendResult: AppendResult): Spec {
+  const isAbsent = (value: Value): boolean => value === null || value === ''
+  const checked = (f: string, apply: Apply): Apply => {
+    return (state, input: never, operation: Operation) => {
+      const outcomes = outcomesOf(apply(state, input, operation), f, spec)
+      if (typeof outcomes === 'string') return outcomes
+      return outcomes.map((outcome) => {
+        const expected = f === 'append' && appendResult === 'new' ? (outcome.state ?? state) : state
+        const returns = (output: Value): boolean =>
+          equal(output, expected) || (isAbsent(output) && isAbsent(expected)) || (f === 'delete' && output === (isAbsent(expected) ? 0 : 1))
+        return { ...outcome, returns }
+      })
+    }
+  }
+  const operations = Object.entries(spec.operations).map(([f, apply]) => [f, names.includes(f) ? checked(f, apply) : apply] as const)
+  // These updates now read as well as write, which `access` and the monitors do not describe.
+  return { ...spec, operations: Object.fromEntries(operations), access: null, monitors: [] }
+}
