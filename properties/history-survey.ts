@@ -83,7 +83,9 @@ export class HistorySurvey {
   }
 
   get hasRead(): boolean {
-    return this.#countReads().some(([, { succeeded }]) => succeeded > 0)
+    const isSuccessful = ([f, { succeeded }]: readonly [string, CallCount]): boolean =>
+      succeeded > 0 || (this.#hasRealResults && !this.#spec.observers.has(f))
+    return this.#countReads().some(isSuccessful)
   }
 
   /** Explains that reads were invoked but none succeeded; null if one did, or if there were none. */

@@ -53,10 +53,14 @@ const textPatterns: readonly (readonly [OutcomeSignal, RegExp])[] = [
   ['unavailable', /\b(?:conn\w* (?:refused|time ?out|timed out)|econnrefused|enotfound)\b/],
   ['timeout', /\b(?:timeout|timed? ?out|etimedout|deadline|unknown|indeterminate|uncertain|ambiguous|maybe|pending|504|408)\b/],
   ['timeout', /\b(?:econnreset|broken pipe|eof|conn\w* (?:reset|lost|loss|closed))\b/],
-  ['unavailable', /\b(?:unavailable|unreachable|leader|primary|quorum|host|server|session|network|socket|connect\w*|502|503)\b/],
+  ['unavailable', /\b(?:unavailable|unreachable|network|socket|connect(?:ion)?|502|503)\b/],
+  ['unavailable', /\b(?:no|not|wrong) (?:leader|primary|quorum)\b|\b(?:leader|primary|quorum|host|server|session) (?:not|changed|lost)\b/],
   ['missing', /\b(?:not ?found|no ?(?:such ?)?(?:key|node|value|entry|rows?)|not exists?|doesn t exist|non ?existent|missing|absent)\b/],
   ['missing', /\b(?:enoent|key error|redis nil|miss|empty|404)\b/],
-  ['conflict', /\b(?:mismatch|precondition|conflict|compare|comparison|cas|version|held|exists|expected|insufficient|409|412)\b/],
+  [
+    'conflict',
+    /\b(?:mismatch|precondition|conflict|compare|comparison|err version|(?:already|not) held|already exists|expected|insufficient|409|412)\b/,
+  ],
   ['error', /\b(?:err|error|exception|fail\w*|false|abort\w*|reject\w*|refused|denied|cancel\w*|crash\w*|roll\w* ?back|[45]\d\d)\b/],
 ]
 
@@ -108,9 +112,13 @@ export function classifyField(name: string, value: Value): OutcomeSignal | null 
     // Go marshals an `error` as {}.
     return signal === 'unrecognized' || value === true || (signal === 'success' && typeof value === 'object') ? 'error' : signal
   }
+  if (typeof value === 'number' && quantityName.test(name)) return null
   const flag = flagValues.get(typeof value === 'string' ? value.toLowerCase() : value)
   return flag === undefined ? null : flagSignals[kind][flag ? 0 : 1]
 }
+
+/** With a number, these fields are durations, counts or log positions rather than flags. */
+const quantityName = /^(?:timeout|pending|applied|committed|completed|ack|acked|hit)$/i
 
 /** The signals of a flag that is true, and false. */
 const flagSignals: Readonly<Record<Exclude<FieldKind, 'error' | 'status'>, readonly [OutcomeSignal, OutcomeSignal]>> = {
@@ -168,9 +176,13 @@ export function isFailure(signal: OutcomeSignal): boolean {
 
 /** Whether the result of an update reports a failure, as `"timeout"` and `{error: "refused"}` do. */
 export function reportsFailure(result: Value): boolean {
-  if (typeof result === 'string') return isFailure(classifyText(result))
+  // Stricter than `classifyText`, because a result may also be a tag or a stored text.
+  if (typeof result === 'string') return failureText.test(splitWords(result)) && classifyText(result) !== 'success'
   return isRecord(result) && findOutcomeFields(result).some(({ signal }) => isFailure(signal))
 }
+
+const failureText =
+  /\b(?:err|error|exception|timeout|timed out|deadline|fail(?:ed|ure)?|refused|unavailable|aborted|rejected|denied)\b|^unknown$/
 
 /** Whether a text is a common placeholder for "no value". */
 export function spellsMissing(text: string): boolean {

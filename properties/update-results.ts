@@ -64,6 +64,7 @@ export class UpdateResults {
   /**
    * @param spec the specification that `judgement` used
    * @param judgeWith checks the same history at the same level against another specification
+   * @throws HistoryError `history-operation` if the history is linearizable only without results that look like previous values
    */
   review(
     judgement: HistoryJudgement,
@@ -79,13 +80,21 @@ export class UpdateResults {
     const warnings = ignored.map((f) => `The values that ${f} returned, such as ${this.#example(f)}, were not checked.`)
     if (judgement.verdict !== 'holds' || suspects.length === 0) return { judgement, warnings }
     const appendModes: readonly AppendResult[] = suspects.includes('append') ? ['previous', 'new'] : ['previous']
-    const isExplained = isOrdered
-      ? appendModes.some((mode) => judgeWith(withCheckedResults(spec, suspects, mode)).verdict === 'holds')
-      : this.#returnsOnlyWrittenValues(suspects, initial)
-    if (isExplained) return { judgement, warnings }
-    const reason =
-      `it holds only if the values that ${suspects.join(' and ')} returned are ignored: they are not the arguments, and were not ` +
-      'confirmed to be the previous values of their keys; if they do not matter, record null as the value of these completions'
+    const verdicts: HistoryJudgement['verdict'][] = []
+    for (const mode of isOrdered ? appendModes : [])
+      if (!verdicts.includes('holds')) verdicts.push(judgeWith(withCheckedResults(spec, suspects, mode)).verdict)
+    if (isOrdered ? verdicts.includes('holds') : this.#returnsOnlyWrittenValues(suspects, initial)) return { judgement, warnings }
+    const subject = `the values that ${suspects.join(' and ')} returned`
+    const remedy = 'if they do not matter, record null as the value of these completions'
+    // At a weaker level an error would hide the violations of stronger ones.
+    if (judgement.level === 'linearizable' && verdicts.every((verdict) => verdict === 'violated')) {
+      const problem = `${subject} are neither the arguments nor the previous values of their keys`
+      throw new HistoryError(
+        'history-operation',
+        `${problem}; if they should be the previous values, the history is not linearizable; ${remedy}`,
+      )
+    }
+    const reason = `it holds if ${subject} are ignored, but they may be wrong previous values; ${remedy}`
     return { judgement: withAmbiguity(judgement, reason), warnings }
   }
 

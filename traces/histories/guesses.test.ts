@@ -152,6 +152,11 @@ describe('an unknown field', () => {
     expect(verifyWorkloadFile(save(events(['read', null, { value: 0, node: 1 }]))).warnings).toEqual(['The field "node" was ignored.'])
   })
 
+  it.each([{ status: 'leader' }, { timeout: 1 }, { applied: 0 }])('is not mistaken for a failure: %j', (fields) => {
+    const text = events(['write', 1, fields])
+    expect([verdictOf(text), warningsOf(text)]).toEqual(['holds', [`The field "${Object.keys(fields)[0]}" was ignored.`]])
+  })
+
   it.each(['timestamp_ns', 'wallClock', 'hlc'])('is rejected if it may be a time that changes the verdict: %s', (name) => {
     const at = (time: number): readonly [object, object] => [{ [name]: time + 1 }, { [name]: time }]
     const reading = (time: number): string => {
@@ -178,11 +183,12 @@ describe('the values that writes return', () => {
   it('must be the previous values if they look like them', () => {
     expect([verdictOf(puts(null, 1, 2)), warningsOf(puts(null, 1, 2))]).toEqual(['holds', []])
     for (const wrong of [puts(null, 1, 9), puts(null, 1, 1), puts(null, null, 2), puts(1, 2, 9)]) {
-      expect(verdictOf(wrong)).toBe('unknown')
-      expect(verify(readText(wrong).history, keyValue).verdict).toBe('unknown')
+      expect(verdictOf(wrong)).toContain('h: the values that put returned are neither the arguments nor the previous values')
+      expect(() => verify(readText(wrong).history, keyValue)).toThrow('the values that put returned')
     }
     expect(verdictOf(porcupine(['put', 'a', ''], ['append', 'b', 'a'], ['append', 'c', 'ab']))).toBe('holds')
-    expect(verdictOf(porcupine(['put', 'a', ''], ['append', 'b', 'a'], ['append', 'c', 'b']))).toBe('unknown')
+    expect(verdictOf(porcupine(['put', 'a', ''], ['append', 'b', 'a'], ['append', 'c', 'b']))).toContain('the values that append returned')
+    expect(verify(readText(puts(null, 1, 9)).history, keyValue, { level: 'causal' }).verdict).toBe('unknown')
   })
 
   it.each([[['STORED', 'STORED', 'STORED']], [[1, 1, 1]], [[2, 3, 4]], [[170, 205, 311]], [[{ revision: 4 }, { revision: 7 }]]])(

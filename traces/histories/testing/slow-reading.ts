@@ -36,15 +36,18 @@ export function slowlyRead(lines: readonly Fields[], initial: string | null, nil
   }
   for (const { call, at } of open.values()) if (at >= 0) ended.push({ call, at, until: Number.POSITIVE_INFINITY })
   const actions: Action[] = []
-  const found = new Set<string>()
-  const failed = new Set<string>()
+  /** By value: when its first read returned, and when its first failed write began. */
+  const found = new Map<string, number>()
+  const failed = new Map<string, number>()
+  const noteFirst = (firsts: Map<string, number>, value: string, at: number): unknown =>
+    firsts.set(value, Math.min(at, firsts.get(value) ?? at))
   const keys = new Set(ended.map(({ call }) => call['key']))
   if (keys.size > 1) return 'unclear'
   for (const { call, at, end, until } of ended) {
     const type = end?.['type'] ?? 'info'
     if (end?.['key'] !== undefined && end['key'] !== call['key']) return 'unclear'
     if (call['f'] === undefined) return 'unclear'
-    if (type === 'fail') failed.add(JSON.stringify(call['value'] ?? null))
+    if (type === 'fail') noteFirst(failed, JSON.stringify(call['value'] ?? null), at)
     if (type === 'fail') continue
     const isRead = call['f'] === 'read' || call['f'] === 'get'
     if (isRead && type === 'info') continue
@@ -52,12 +55,13 @@ export function slowlyRead(lines: readonly Fields[], initial: string | null, nil
     if (value === undefined) return 'unclear'
     if (isRead && value === null && !nilIsValue) continue
     const shown = JSON.stringify(value)
-    if (isRead) found.add(shown)
+    if (isRead) noteFirst(found, shown, until)
     actions.push({ call: at, return: until, apply: (state) => (!isRead ? shown : state === shown ? state : undefined) })
   }
   if (actions.every((action) => action.return === Number.POSITIVE_INFINITY)) return { verdict: 'unknown', operations: actions.length }
   const holdsFrom = (start: string): boolean => hasOrder(actions, start)
-  const mayStartSo = initial === null && [...found].some((start) => !failed.has(start) && holdsFrom(start))
+  const mayStartSo =
+    initial === null && [...found].some(([start, read]) => read < (failed.get(start) ?? Number.POSITIVE_INFINITY) && holdsFrom(start))
   return { verdict: holdsFrom(JSON.stringify(initial)) ? 'holds' : mayStartSo ? 'unknown' : 'violated', operations: actions.length }
 }
 
