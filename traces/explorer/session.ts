@@ -5,6 +5,7 @@ import { limits } from '../../checker/search/limits.ts'
 import { sameJson } from '../../core/json.ts'
 import { seeded } from '../../core/random.ts'
 import { visible } from '../../core/text/text.ts'
+import { yieldToEventLoop } from '../../core/timers.ts'
 import { type TraceDocument, writeTrace } from '../document/format.ts'
 import { findingText, replay } from '../document/replay.ts'
 import { selfContained } from '../drawing/drawable.ts'
@@ -136,7 +137,7 @@ export class ExplorerSession {
     const random = seeded(seed)
     let reached = path
     for (let step = 0; step < steps && !signal.aborted; step++) {
-      if (step % 20 === 19) await breath()
+      if (step % 20 === 19) await yieldToEventLoop()
       if (reached.length > pathMax) return { path: reached, ended: 'too long' }
       const offers = this.walker
         .offers(this.walker.follow(reached).at(-1) as Stop)
@@ -164,7 +165,7 @@ export class ExplorerSession {
     const run = nearest(this.walker.program, { from, accepts, limits: bounds })
     let slice = run.next()
     while (!slice.done) {
-      await breath()
+      await yieldToEventLoop()
       slice = run.next()
     }
     const { steps, states, limit } = slice.value
@@ -194,11 +195,6 @@ export class ExplorerSession {
     const text = (state: State): string => differing.map(({ name, slot }) => `${name}: ${literal(state[slot] as Json, 60)}`).join(', ')
     return initial.slice(0, initialMax).map((state) => text(state))
   }
-}
-
-/** Lets other questions, and the end of this one, be heard. */
-function breath(): Promise<void> {
-  return new Promise((done) => setImmediate(done))
 }
 
 const path = z
