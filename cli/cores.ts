@@ -3,6 +3,9 @@ import { readFileSync } from 'node:fs'
 import { availableParallelism, loadavg } from 'node:os'
 import { memoryLimit } from '../checker/search/limits.ts'
 import { clamp } from '../core/collections.ts'
+import { addressSpaceLimit } from './address-space.ts'
+import type { Io } from './io.ts'
+import { sized } from './quantities.ts'
 
 /**
  * The number of cores, reduced to the CPU quota of the process. Node 20 ignores quotas and counts all cores of the host.
@@ -49,4 +52,18 @@ export function freeCores(): number {
 /** How many threads to use by default where each loads the model and has states of its own. A limit on memory was meant for one. */
 export function spareThreads(memoryBytes: number | undefined): number {
   return memoryBytes === undefined ? clamp(Math.floor(memoryLimit({}) / 2 ** 29), 1, freeCores()) : 1
+}
+
+/**
+ * Reduces a number of additional threads to what fits under `ulimit -v`, possibly to 0, and prints a notice if it does. V8 aborts the process
+ * when it cannot reserve address space for a thread. Call this after loading the model: each thread needs about as much as the process then has.
+ */
+export function fitThreads(wanted: number, io: Io): number {
+  const limit = addressSpaceLimit()
+  if (limit === Number.POSITIVE_INFINITY) return wanted
+  const peakBytes = 1024 * Number(/^VmPeak:\s*(\d+)/m.exec(readText('/proc/self/status'))?.[1] ?? 2 ** 20)
+  const fitting = Math.max(0, Math.floor(limit / (1.2 * peakBytes)) - 1)
+  if (fitting >= wanted) return wanted
+  io.stderr.write(`using fewer threads: the address space limit of ${sized(limit)} (ulimit -v) has room for ${fitting} more\n`)
+  return fitting
 }

@@ -322,6 +322,23 @@ suite(`workers${needs}`, () => {
     expect(await sweep.verdicts()).toEqual(['holds', 'holds', 'holds'])
   })
 
+  it('a result is discarded if the worker read another version of a file during the check', async () => {
+    const { launch, startWorker, writeModel } = await setUp()
+    const lazy = ringModel
+      .replace('existsSync,', '$& readFileSync,')
+      .replace('s.n < limit', "s.n < Number(readFileSync('limit.txt', 'utf8'))")
+    const [here, there] = [writeModel('.', 999), writeModel('there', 999)]
+    for (const place of [here, there]) {
+      writeFileSync(join(place, 'ring.mjs'), lazy)
+      writeFileSync(join(place, 'limit.txt'), place === here ? '1' : '999')
+    }
+    const stale = await startWorker(undefined, { cwd: there })
+    const sweep = launch(`${check} --sweep top=2..3`)
+    for (const command of [stale, sweep]) await command.printed('worker has another version of the model (limit.txt)')
+    await startWorker()
+    expect(await sweep.verdicts()).toEqual(['violated', 'violated'])
+  })
+
   it('a worker follows changes to its files, and returns the jobs of the earlier version', async () => {
     const { launch, startWorker, writeModel } = await setUp()
     const there = writeModel('there', 999)

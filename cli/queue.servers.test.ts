@@ -80,9 +80,9 @@ describe.skipIf(redisProgram() === null)(`check --queue${redisProgram() === null
     // The harmless check does not end before two workers have died, and takes long enough to die with a third.
     const acting = `
       if (c.clients === 2) { appendFileSync('deaths', '+'); process.kill(process.pid, 'SIGKILL') }
-      do Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1000); while (readFileSync('deaths').length < 2);`
+      do Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1000); while (statSync('deaths').size < 2);`
     const model = lockModel.replace('s.holder = i', `${acting}\n$&`).replace('s.holder === 1', 's.holder === 0')
-    writeFileSync(join(there, 'lock.ts'), `import { appendFileSync, readFileSync } from 'node:fs'\n${model}`)
+    writeFileSync(join(there, 'lock.ts'), `import { appendFileSync, statSync } from 'node:fs'\n${model}`)
     writeFileSync(join(there, 'deaths'), '')
     const apart = ['--queue', `${url}/2`]
     const checked = start(['check', './lock.ts', '--sweep', 'clients=1..2', '--json', ...apart], there)

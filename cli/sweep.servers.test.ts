@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import type { CheckResult } from '../checker/index.ts'
-import { start } from './testing/process.ts'
+import { shell, start } from './testing/process.ts'
 import { lockModel, tableModel } from './testing/user-model.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'counterpoint-sweep-'))
@@ -130,4 +130,9 @@ describe('--memory applies to each check', () => {
     const { result } = await found(modelFile('heavy.ts', ballast, allocate), '--sweep', 'rounds=8..9', '--memory', '150m')
     expect([result.status, verdicts(result.document.checks)]).toEqual([3, ['memory', 'memory']])
   })
+})
+
+it.skipIf(process.platform !== 'linux')('a sweep uses fewer threads under ulimit -v instead of crashing (needs Linux)', () => {
+  const { status, stderr } = shell('ulimit -c 0 -v 2097152; $COUNTERPOINT check token-ring --sweep nodes=2..5 --workers 4', folder)
+  expect([status, stderr]).toEqual([0, expect.stringMatching(/^using fewer threads: the address space limit of .* \(ulimit -v\)/)])
 })

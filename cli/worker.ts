@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { UserError } from '../core/errors.ts'
 import type { Command } from './command.ts'
-import { usableCores } from './cores.ts'
+import { fitThreads, usableCores } from './cores.ts'
 import { interruptible } from './interrupt.ts'
 import { exitStatus, type Io } from './io.ts'
 import { packageBuild } from './package.ts'
@@ -21,7 +21,7 @@ import type { Failed } from './sweep/queue.ts'
 import { RunningJobs } from './sweep/running-jobs.ts'
 import { takeSnapshot } from './sweep/snapshot.ts'
 import { TaskThread, type WorkerTask } from './sweep/task-thread.ts'
-import { loadSource } from './sweep/worker-source.ts'
+import type { WorkerSource } from './sweep/worker-source.ts'
 import { flagsIn, type HistoryOutcome } from './verify/away.ts'
 import { type HistoryJob, historyTopic } from './verify/queued.ts'
 
@@ -45,20 +45,24 @@ export const defineWorker: Command = (command, io, end) => {
 
 async function work(names: readonly string[], { queue, histories = false, workers = usableCores() }: Flags, io: Io): Promise<number> {
   const build = packageBuild()
-  const totalSlots = workers * (names.length + (histories ? 1 : 0))
-  if (totalSlots === 0) throw new UserError('bad-option', 'nothing to check; name a model, or add --histories')
-  const services: Service[] = []
-  for (const name of names) {
-    const source = await loadSource(name, io.cwd)
-    services.push({ name, ...source, run: source.topic.noun === 'model' ? checkRunner(name, totalSlots) : historyRunner(name) })
-  }
+  const count = names.length + (histories ? 1 : 0)
+  if (count === 0) throw new UserError('bad-option', 'nothing to check; name a model, or add --histories')
+  const sources: (WorkerSource & { readonly name: string })[] = []
+  for (const name of names) sources.push({ name, ...(await loadInThread(name)) })
+  const slots = Math.max(1, Math.floor(fitThreads(workers * count, io) / count))
+  const services = sources.map(
+    (source): Service => ({
+      ...source,
+      run: source.topic.noun === 'model' ? checkRunner(source.name, slots * count) : historyRunner(source.name),
+    }),
+  )
   if (histories) services.push({ name: 'histories', topic: historyTopic(null), snapshot: takeSnapshot([]), run: historyRunner(null) })
 
   const connection = await openQueue(queue, io)
   const interruption = interruptible(io, silentProgress(), 'the worker')
   const interrupted = new Promise((resolve) => interruption.signal.addEventListener('abort', resolve))
   const stopping = new AbortController()
-  const context = { connection, running: new RunningJobs(), build, slots: workers, signal: stopping.signal, io }
+  const context = { connection, running: new RunningJobs(), build, slots, signal: stopping.signal, io }
   // Every job listens to the signal and every consumer to the connection, and Node warns of more than ten listeners.
   setMaxListeners(0, stopping.signal, connection.redis)
   const consumers = services.map((service) => new Consumer(service, context))
@@ -84,6 +88,13 @@ async function work(names: readonly string[], { queue, histories = false, worker
     connection.close()
     interruption.end()
   }
+}
+
+/** Loads a source as its jobs do, by itself. In one thread, a module that two models share would add the files of each to the other. */
+async function loadInThread(name: string): Promise<WorkerSource> {
+  const source = (await runInThread<WorkerSource>({ source: name }, new AbortController().signal)) ?? { failed: 'cannot be loaded' }
+  if (!('failed' in source)) return source
+  throw new UserError('bad-file', source.failed.startsWith('ended without') ? `${name}: ${source.failed}` : source.failed)
 }
 
 async function runInThread<Result>(task: WorkerTask, signal: AbortSignal): Promise<Result | Failed | null> {

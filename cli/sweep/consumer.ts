@@ -14,12 +14,12 @@ import { isPermissionError, isServerError, type OutageMonitor, type QueueConnect
 import type { Edition } from './edition.ts'
 import { Channel, describeMismatch, type Failed, type JobData, type SubmitterPeer, triesMax } from './queue.ts'
 import type { RunningJobs } from './running-jobs.ts'
-import { type FileSnapshot, hasChanged } from './snapshot.ts'
+import { type FileSnapshot, hasChanged, type WithLateFiles } from './snapshot.ts'
 import { TaskThread } from './task-thread.ts'
 import type { WorkerSource } from './worker-source.ts'
 
 export interface JobResult {
-  readonly outcome: object
+  readonly outcome: WithLateFiles<object>
   /** For the worker's log. */
   readonly line: string
   readonly hasVerdict: boolean
@@ -187,13 +187,17 @@ export class Consumer {
     await this.#releaseJobs()
     const subscription = this.#subscription
     const { channel, worker } = subscription
-    if (!this.#submitters.some((peer) => describeMismatch(channel.version, peer, this.#service.topic) === null)) return
+    if (!this.#submitters.some((peer) => this.#describeMismatch(peer) === null)) return
     try {
       if (isUpkeep) await worker.getBackend().moveStalledJobsToWait()
       await this.#takeJobs(subscription)
     } finally {
       await channel.expire()
     }
+  }
+
+  #describeMismatch(submitter: SubmitterPeer): string | null {
+    return describeMismatch({ id: this.#id, ...this.#subscription.channel.version }, submitter, this.#service.topic)
   }
 
   #isAlive(submitter: string): boolean {
@@ -213,7 +217,12 @@ export class Consumer {
 
   async #takeJobs({ channel, worker }: Subscription): Promise<void> {
     const { slots, running, signal } = this.#context
-    const canTake = (): boolean => !signal.aborted && this.#fatal === null && !this.#isReloading && this.#loadError === null
+    const canTake = (): boolean =>
+      !signal.aborted &&
+      this.#fatal === null &&
+      !this.#isReloading &&
+      this.#loadError === null &&
+      !this.#submitters.some(({ rejected }) => this.#id in rejected)
     while (canTake() && this.#held.size < slots && running.isOpen) {
       const token = randomUUID()
       const job: Job<JobData> | undefined = await worker.getNextJob(token, { block: false })
@@ -302,9 +311,9 @@ export class Consumer {
   }
 
   /** Returns `false` if the server rejected the result, which then stays for the next round. */
-  async #store(held: HeldJob, outcome: object): Promise<boolean> {
+  async #store(held: HeldJob, { lateFiles = {}, ...outcome }: WithLateFiles<object>): Promise<boolean> {
     try {
-      await held.channel.storeResult(held.job.data, outcome)
+      await held.channel.storeResult(held.job.data, { worker: this.#id, outcome, lateFiles })
       return true
     } catch (error) {
       const failed = `a worker cannot store the result: ${this.#context.connection.explain(error)}`
@@ -316,8 +325,7 @@ export class Consumer {
 
   /** A submitter with another edition may mean that this worker's files have changed too, as when both use the same folder. */
   #inspectMismatches(): void {
-    const { version } = this.#subscription.channel
-    const mismatches = this.#submitters.flatMap((peer) => describeMismatch(version, peer, this.#service.topic) ?? [])
+    const mismatches = this.#submitters.flatMap((peer) => this.#describeMismatch(peer) ?? [])
     const shouldCompare = this.#loadError === null ? mismatches.length > 0 : this.#submitters.length > 0
     if (!shouldCompare || this.#reloadIfChanged()) return
     for (const mismatch of mismatches) this.#logOnce(`${this.#service.name}: skipping the jobs of a submitter: this worker ${mismatch}`)

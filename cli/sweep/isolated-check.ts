@@ -61,6 +61,6 @@ export async function repeatIsolated(
   snapshot: FileSnapshot,
   signal: AbortSignal,
 ): Promise<CheckOutcome> {
-  const second = await runIsolated({ request, edition: snapshot.edition }, signal)
-  return second === null || (!('result' in second) && hasChanged(snapshot)) ? first : second
+  const second = await runIsolated({ request }, signal)
+  return second === null || hasChanged(snapshot) ? first : second
 }

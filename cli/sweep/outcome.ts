@@ -7,6 +7,7 @@ import type { CheckRequest } from '../reproduce.ts'
 import { search } from '../search.ts'
 import { differences, editionOf } from './edition.ts'
 import type { Failed } from './queue.ts'
+import { digestLateFiles, type WithLateFiles } from './snapshot.ts'
 import type { CheckTask } from './task-thread.ts'
 
 /** A result; or why there is none: the model refuses the constants, or the check did not come to its end. */
@@ -29,13 +30,14 @@ export function verdictOf(outcome: CheckOutcome): Verdict {
   return 'result' in outcome ? outcome.result.verdict : 'inconclusive'
 }
 
-export async function outcomeOf({ request, edition }: CheckTask, io: Io): Promise<CheckOutcome> {
+export async function outcomeOf({ request, edition }: CheckTask, io: Io): Promise<WithLateFiles<CheckOutcome>> {
   try {
     const { model, parts } = await loadModel(request.model, io.cwd)
     const other = edition === undefined ? [] : differences(edition, editionOf(parts))
     if (other.length > 0) return { failed: `a worker has another version of the model (${other.join(', ')}); copy the files to it` }
     // The caller ends a task by terminating its thread or process, so the search must not handle Ctrl-C itself.
-    return await outcomeFor(model, request, io, new AbortController().signal)
+    const outcome = await outcomeFor(model, request, io, new AbortController().signal)
+    return edition === undefined ? outcome : { ...outcome, lateFiles: digestLateFiles(parts) }
   } catch (error) {
     return failureOf(error)
   }

@@ -17,6 +17,7 @@ import type { QueueBaseOptions } from 'bullmq'
 import { sortBy } from '../../core/collections.ts'
 import type { QueueConnection } from './connection.ts'
 import { differences, type Edition } from './edition.ts'
+import type { LateFiles } from './snapshot.ts'
 
 export interface Topic {
   /** Starts with `counterpoint` and contains no colon. */
@@ -34,6 +35,8 @@ export interface Version {
 export interface SubmitterPeer extends Version {
   readonly role: 'submitter'
   readonly id: string
+  /** The late files that turned out to differ, by worker ID. Those workers must not take jobs from this queue. */
+  readonly rejected: Readonly<Record<string, readonly string[]>>
 }
 
 export interface WorkerPeer extends Version {
@@ -57,6 +60,12 @@ export interface JobData {
   readonly payload: unknown
 }
 
+export interface StoredResult {
+  readonly worker: string
+  readonly outcome: object
+  readonly lateFiles: LateFiles
+}
+
 /** Why a job has no result. */
 export interface Failed {
   readonly failed: string
@@ -69,10 +78,10 @@ const leaseMs = 15_000
 const dataMs = 60_000
 
 /** Describes how a worker differs from a submitter, to follow the word "worker". Returns `null` if they match. */
-export function describeMismatch(worker: Version, submitter: Version, { noun }: Topic): string | null {
+export function describeMismatch(worker: Pick<WorkerPeer, 'id' | keyof Version>, submitter: SubmitterPeer, { noun }: Topic): string | null {
   if (worker.build !== submitter.build)
     return `runs another build of Counterpoint (${worker.build}, not ${submitter.build}); install the same one`
-  const files = differences(submitter.edition, worker.edition)
+  const files = [...differences(submitter.edition, worker.edition), ...(submitter.rejected[worker.id] ?? [])]
   return files.length === 0 ? null : `has another version of the ${noun} (${files.join(', ')}); copy the files to it`
 }
 
@@ -114,7 +123,7 @@ for _, index in ipairs(ARGV) do redis.call('HDEL', KEYS[1], index) end
 return { redis.call('HGETALL', KEYS[1]), redis.call('LRANGE', KEYS[2], 0, -1), redis.call('LRANGE', KEYS[3], 0, -1) }`
 
 export interface Poll {
-  readonly results: ReadonlyMap<number, unknown>
+  readonly results: ReadonlyMap<number, StoredResult>
   /** The IDs of waiting and running jobs. A worker stores the result first, so a job that is in neither collection is lost. */
   readonly queued: ReadonlySet<string>
 }
@@ -164,7 +173,7 @@ export class Channel {
     await this.#run(expireScript, keys, [this.#queueKey(''), dataMs])
   }
 
-  async storeResult({ submitter, index }: JobData, result: unknown): Promise<void> {
+  async storeResult({ submitter, index }: JobData, result: StoredResult): Promise<void> {
     await this.#run(storeScript, [this.#topicKey(`results:${submitter}`)], [index, JSON.stringify(result), dataMs])
   }
 
@@ -172,7 +181,7 @@ export class Channel {
   async poll(submitter: string, acknowledged: readonly number[]): Promise<Poll> {
     const keys = [this.#topicKey(`results:${submitter}`), this.#queueKey('wait'), this.#queueKey('active')]
     const [fields, waiting, active] = (await this.#run(pollScript, keys, acknowledged)) as [string[], string[], string[]]
-    const results = new Map<number, unknown>()
+    const results = new Map<number, StoredResult>()
     for (let i = 0; i < fields.length; i += 2) results.set(Number(fields[i]), JSON.parse(fields[i + 1] as string))
     return { results, queued: new Set([...waiting, ...active]) }
   }

@@ -8,9 +8,9 @@ import { packageBuild } from '../package.ts'
 import { commandText } from '../reproduce.ts'
 import { askedOf } from './asked.ts'
 import { openQueue } from './connection.ts'
-import { editionOf } from './edition.ts'
 import type { CheckOutcome, Runner } from './outcome.ts'
 import type { Topic } from './queue.ts'
+import { takeSnapshot } from './snapshot.ts'
 import { submit } from './submit.ts'
 
 /** A TLA+ specification has a topic for each of its configurations. */
@@ -27,13 +27,13 @@ export async function queued(loaded: LoadedModel, url: string, io: Io): Promise<
       'bad-option',
       `--queue: ${basename(reader)} reads the environment (IOEnv), which workers do not share; use a constant`,
     )
-  const [topic, version] = [checkTopic(loaded), { build: packageBuild(), edition: editionOf(loaded.parts) }]
+  const common = { topic: checkTopic(loaded), build: packageBuild(), snapshot: takeSnapshot(loaded.parts) }
   const connection = await openQueue(url, io)
   return {
     run: (requests, signal, done) => {
       const command = commandText('worker', [requests[0]?.model ?? ''], [])
       const noWorkerHint = `no worker takes checks of ${loaded.model.name} yet; start one: ${command} --queue <url>`
-      return submit<CheckOutcome>(connection, { topic, version, payloads: requests.map(askedOf), signal, done, noWorkerHint }, io)
+      return submit<CheckOutcome>(connection, { ...common, payloads: requests.map(askedOf), signal, done, noWorkerHint }, io)
     },
     end: async () => connection.close(),
   }

@@ -6,11 +6,14 @@ import { UserError } from '../../core/errors.ts'
 import { visible } from '../../core/text/text.ts'
 import type { Io } from '../io.ts'
 import { isServerError, OutageMonitor, type QueueConnection, tryCleanup } from './connection.ts'
-import { Channel, describeMismatch, type Failed, type JobData, type Peer, type Topic, type Version } from './queue.ts'
+import { Channel, describeMismatch, type Failed, type JobData, type Peer, type SubmitterPeer, type Topic } from './queue.ts'
+import { compareLateFiles, type FileSnapshot } from './snapshot.ts'
 
 export interface Submission<Outcome> {
   readonly topic: Topic
-  readonly version: Version
+  readonly build: string
+  /** The files of the user's model or specification. */
+  readonly snapshot: FileSnapshot
   /** Read lazily, as room in the queue becomes available. */
   readonly payloads: Iterable<object>
   readonly signal: AbortSignal
@@ -61,13 +64,15 @@ function readTimeout({ env }: Io): number {
 interface PendingJob {
   readonly data: JobData
   readonly bytes: number
+  /** How many times it was replaced by a new copy, and how many of these were due to a loss. */
+  copies: number
   losses: number
   isAdded: boolean
 }
 
 /** A job that is added again needs a new ID, because BullMQ ignores a job whose hash still exists. */
-function jobId({ data, losses }: PendingJob): string {
-  return `${data.submitter}-${data.index}-${losses}`
+function jobId({ data, copies }: PendingJob): string {
+  return `${data.submitter}-${data.index}-${copies}`
 }
 
 class Submitter<Outcome> {
@@ -82,6 +87,7 @@ class Submitter<Outcome> {
   readonly #pending: Map<number, PendingJob> = new Map()
   /** IDs to remove from Redis, of jobs that were lost in part or have become redundant. */
   readonly #obsolete: Set<string> = new Set()
+  readonly #rejected: Record<string, readonly string[]> = {}
   #acknowledged: readonly number[] = []
   #nextIndex = 0
   #isExhausted = false
@@ -97,7 +103,7 @@ class Submitter<Outcome> {
     this.#timeoutMs = 1000 * timeoutSeconds
     this.#io = io
     this.#payloads = submission.payloads[Symbol.iterator]()
-    this.#channel = new Channel(connection, submission.topic, submission.version)
+    this.#channel = new Channel(connection, submission.topic, { build: submission.build, edition: submission.snapshot.edition })
     this.#queue = new connection.bullmq.Queue<JobData>(this.#channel.name, { ...this.#channel.options, skipMetasUpdate: true })
     // The connection's errors reach the OutageMonitor.
     this.#queue.on('error', () => {})
@@ -145,7 +151,7 @@ class Submitter<Outcome> {
       if (next.done) return
       const data = { submitter: this.#id, index: this.#nextIndex++, payload: next.value }
       const bytes = JSON.stringify(data).length
-      this.#pending.set(data.index, { data, bytes, losses: 0, isAdded: false })
+      this.#pending.set(data.index, { data, bytes, copies: 0, losses: 0, isAdded: false })
       total += bytes
       unsent += bytes
     }
@@ -153,7 +159,7 @@ class Submitter<Outcome> {
 
   /** One round with the server. Returns the new outcomes by index. */
   async #exchange(isFirst: boolean, signal: AbortSignal): Promise<ReadonlyMap<number, Outcome | Failed>> {
-    const peers = await this.#channel.announce({ role: 'submitter', id: this.#id, ...this.#submission.version })
+    const peers = await this.#channel.announce(this.#describe())
     signal.throwIfAborted()
     try {
       await this.#removeJobs([...this.#obsolete])
@@ -164,20 +170,35 @@ class Submitter<Outcome> {
     const { results, queued } = await this.#channel.poll(this.#id, this.#acknowledged)
     signal.throwIfAborted()
     this.#acknowledged = [...results.keys()]
-    const outcomes = new Map(results as ReadonlyMap<number, Outcome | Failed>)
+    const outcomes = new Map<number, Outcome | Failed>()
     for (const [index, job] of this.#pending) {
-      if (results.has(index)) {
+      const result = results.get(index)
+      const differing = result === undefined ? [] : compareLateFiles(result.lateFiles, this.#submission.snapshot.parts)
+      if (result !== undefined && differing.length > 0) {
+        this.#rejected[result.worker] = differing
+        this.#replace(job)
+      } else if (result !== undefined) {
+        outcomes.set(index, result.outcome as Outcome | Failed)
         // The result may come from an earlier copy, which a worker had already started.
-        if (job.losses > 0) this.#obsolete.add(jobId(job))
+        if (job.copies > 0) this.#obsolete.add(jobId(job))
       } else if (job.isAdded && !queued.has(jobId(job))) {
-        this.#obsolete.add(jobId(job))
-        job.isAdded = false
+        this.#replace(job)
         if (++job.losses >= lossesMax)
           outcomes.set(index, { failed: `was lost with the queue ${lossesMax} times; check the server's maxmemory and maxmemory-policy` })
       }
     }
     this.#observeWorkers(peers, isFirst)
     return outcomes
+  }
+
+  #describe(): SubmitterPeer {
+    return { role: 'submitter', id: this.#id, ...this.#channel.version, rejected: this.#rejected }
+  }
+
+  #replace(job: PendingJob): void {
+    this.#obsolete.add(jobId(job))
+    job.copies++
+    job.isAdded = false
   }
 
   async #addJobs(): Promise<void> {
@@ -201,13 +222,14 @@ class Submitter<Outcome> {
 
   /** Reports when no worker can take the jobs, and sets `#mismatch` if only workers of other versions appear within the timeout. */
   #observeWorkers(peers: readonly Peer[], isFirst: boolean): void {
-    const { version, topic, noWorkerHint } = this.#submission
+    const { topic, noWorkerHint } = this.#submission
     const mismatches = new Set<string>()
     this.#workerSlots = 0
     for (const peer of peers) {
       if (peer.role !== 'worker') continue
-      const mismatch = peer.loadError ?? describeMismatch(peer, version, topic)
-      if (mismatch === null || peer.serving.includes(this.#id)) this.#workerSlots += peer.slots
+      const mismatch = peer.loadError ?? describeMismatch(peer, this.#describe(), topic)
+      const isServing = peer.serving.includes(this.#id) && !(peer.id in this.#rejected)
+      if (mismatch === null || isServing) this.#workerSlots += peer.slots
       else mismatches.add(`a worker ${mismatch}`)
     }
     if (this.#workerSlots > 0) {
@@ -229,7 +251,6 @@ class Submitter<Outcome> {
   }
 
   #settle(index: number, outcome: Outcome | Failed, signal: AbortSignal): void {
-    // A job that ran twice has two results.
     if (!signal.aborted && this.#pending.delete(index)) this.#submission.done(index, outcome)
   }
 

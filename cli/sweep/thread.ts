@@ -5,6 +5,7 @@ import { inlineLess } from '../../core/inlining.ts'
 import { processIo } from '../io.ts'
 import { loadModel } from '../load-model.ts'
 import { failureOf, outcomeOf } from './outcome.ts'
+import type { Failed } from './queue.ts'
 import type { WorkerTask } from './task-thread.ts'
 
 // A model's own output must not mix with the results on stdout.
@@ -12,9 +13,14 @@ globalThis.console = new Console(process.stderr, process.stderr)
 
 const io = processIo()
 
+function loadFailureOf(error: unknown): Failed {
+  const failure = failureOf(error)
+  return 'refused' in failure ? { failed: failure.refused } : failure
+}
+
 async function runTask(task: WorkerTask): Promise<object> {
   if ('load' in task) return loadModel(task.load, io.cwd).then(() => ({}), failureOf)
-  if ('source' in task) return (await import('./worker-source.ts')).loadSource(task.source, io.cwd).catch(failureOf)
+  if ('source' in task) return (await import('./worker-source.ts')).loadSource(task.source, io.cwd).catch(loadFailureOf)
   if ('request' in task) return outcomeOf(task, io)
   if ('walks' in task) return (await import('./walks.ts')).walksOf(task, io).catch(failureOf)
   const { judgeAway } = await import('../verify/away.ts')

@@ -1,6 +1,7 @@
 /** Runs checks on this machine, several at a time, in threads. */
 import { setMaxListeners } from 'node:events'
 import type { Model } from '../../checker/index.ts'
+import { fitThreads } from '../cores.ts'
 import type { Io } from '../io.ts'
 import { loadModel } from '../load-model.ts'
 import type { CheckRequest } from '../reproduce.ts'
@@ -15,9 +16,9 @@ import { aloneText, TaskThread } from './task-thread.ts'
  */
 export function threads(count: number, model: Model, io: Io): Runner {
   const ending = new AbortController()
-  const all = Array.from({ length: count }, () => new TaskThread(ending.signal))
+  let all: readonly TaskThread[] | undefined
   const end = (): void => ending.abort()
-  const endThreads = (): Promise<unknown> => Promise.all(all.map((thread) => thread.end()))
+  const endThreads = (): Promise<unknown> => Promise.all((all ?? []).map((thread) => thread.end()))
   let isMainThreadOnly = false
   let snapshot: FileSnapshot | undefined
 
@@ -37,8 +38,9 @@ export function threads(count: number, model: Model, io: Io): Runner {
       }
     }
     signal.addEventListener('abort', end)
+    all ??= Array.from({ length: fitThreads(count, io) }, () => new TaskThread(ending.signal))
     if (!isMainThreadOnly && !signal.aborted)
-      await Promise.all(requests.slice(0, count).map((request, i) => runAll(all[i] as TaskThread, request.model)))
+      await Promise.all(all.slice(0, requests.length).map((thread, i) => runAll(thread, (requests[i] as CheckRequest).model)))
     signal.removeEventListener('abort', end)
     if (failure !== undefined && waiting.length > 0) {
       isMainThreadOnly = true

@@ -8,6 +8,7 @@ import type { Io, Printing } from '../io.ts'
 import { looksLikeFile } from '../load-model.ts'
 import { partsOf } from '../own-modules.ts'
 import { differences, type Edition, editionOf } from '../sweep/edition.ts'
+import { digestLateFiles, type WithLateFiles } from '../sweep/snapshot.ts'
 import { checkHistory, specOf } from './check-history.ts'
 import type { VerifyFlags } from './options.ts'
 import { type JudgedFile, judgedFile, textOf } from './report.ts'
@@ -73,17 +74,23 @@ export type HistoryOutcome =
   | { readonly refused: string }
   | { readonly failed: string }
 
-export async function judgeAway({ parts, flags, printing, edition }: HistoryTask, { cwd }: Io): Promise<HistoryOutcome> {
+export async function judgeAway({ parts, flags, printing, edition }: HistoryTask, { cwd }: Io): Promise<WithLateFiles<HistoryOutcome>> {
   const [first = { path: '', file: '' }, ...merge] = parts
   try {
     const spec = await specOf(flags, cwd)
     const { model = '' } = flags
-    const other = differences(edition, editionOf(looksLikeFile(model) ? partsOf(resolve(cwd, model)) : []))
+    const specFiles = looksLikeFile(model) ? partsOf(resolve(cwd, model)) : []
+    const other = differences(edition, editionOf(specFiles))
     if (other.length > 0) return { failed: `a worker has another version of the specification (${other.join(', ')}); copy the files to it` }
     const found = await checkHistory({ ...first, merge, onProgress: () => {}, onStage: () => {} }, flags, spec)
     const { summary, document } = judgedFile(found)
     // Integers of any size travel as the document writes them.
-    return { summary, document: JSON.parse(jsonText(document)), text: printing && textOf(found, flags, printing) }
+    return {
+      summary,
+      document: JSON.parse(jsonText(document)),
+      text: printing && textOf(found, flags, printing),
+      lateFiles: digestLateFiles(specFiles),
+    }
   } catch (error) {
     if (isHistoryError(error)) return { unread: error.message }
     if (isUserError(error)) return { refused: error.message }

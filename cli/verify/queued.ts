@@ -16,8 +16,8 @@ import { packageBuild } from '../package.ts'
 import { progressBeside } from '../progress.ts'
 import { commandText } from '../reproduce.ts'
 import { openQueue, QueueOutageError } from '../sweep/connection.ts'
-import { editionOf } from '../sweep/edition.ts'
 import type { Topic } from '../sweep/queue.ts'
+import { takeSnapshot } from '../sweep/snapshot.ts'
 import { type Submission, submit } from '../sweep/submit.ts'
 import type { AskedOfHistory, HistoryOutcome, JudgedHistory } from './away.ts'
 import { loadSpec } from './load-spec.ts'
@@ -56,7 +56,7 @@ export async function verifyQueued(
   const { queue, json = false, out: _, graph: __, html: ___, ...asked } = flags
   const { model = '', ...withoutModel } = asked
   const spec = looksLikeFile(model) ? await loadSpec(model, io.cwd) : null
-  const version = { build: packageBuild(), edition: editionOf(spec === null ? [] : partsOf(resolve(io.cwd, model))) }
+  const snapshot = takeSnapshot(spec === null ? [] : partsOf(resolve(io.cwd, model)))
   const connection = await openQueue(queue, io)
   const isOne = histories.length === 1
   const job = { flags: spec === null ? asked : withoutModel, printing: isOne ? printing : null }
@@ -102,7 +102,8 @@ export async function verifyQueued(
   try {
     const submission: Submission<HistoryOutcome> = {
       topic: historyTopic(spec),
-      version,
+      build: packageBuild(),
+      snapshot,
       payloads: jobs(),
       signal: interruption.signal,
       done: (i, outcome) => settle(given[i] as number, outcome),
