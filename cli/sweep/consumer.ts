@@ -300,7 +300,8 @@ export class Consumer {
     for (const [id, held] of this.#held) {
       const { job, token, channel, ending } = held
       if (ending === null) continue
-      if (typeof ending === 'object' && !(await this.#store(held, ending.outcome))) continue
+      // A result waits while its submitter has no lease: either the lease returns, or the job is dropped as an orphan.
+      if (typeof ending === 'object' && !(this.#isAlive(job.data.submitter) && (await this.#store(held, ending.outcome)))) continue
       await (ending === 'requeue' ? job.moveToWait(token) : job.moveToCompleted(null, token, false)).catch((error: unknown) => {
         // BullMQ throws if the job or its lock is gone. The check for stalled jobs or the submitter then recovers it.
         if (isServerError(error)) throw error
