@@ -11,9 +11,9 @@ const folder = mkdtempSync(join(tmpdir(), 'counterpoint-sweep-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
 /** Writes the model with tables, after some statements and with something before the one of an action. */
-function modelFile(name: string, first = '', inAction = ''): string {
+function modelFile(name: string, first = '', inAction = '', model = tableModel): string {
   const imports = "import { existsSync, writeFileSync } from 'node:fs'\nimport { isMainThread } from 'node:worker_threads'"
-  writeFileSync(join(folder, name), `${imports}\n${first}\n${tableModel.replace('s.seen[i] = s.counter', `${inAction}\n$&`)}`)
+  writeFileSync(join(folder, name), `${imports}\n${first}\n${model.replace('s.seen[i] = s.counter', `${inAction}\n$&`)}`)
   return `./${name}`
 }
 
@@ -121,9 +121,10 @@ describe('--memory applies to each check', () => {
   })
 
   it.each(['1', '3'])('a table with --workers %s does not count the memory of other cells', async (workers) => {
-    const file = modelFile(`ballast-table-${workers}.ts`, ballast, allocate)
+    const larger = tableModel.replace('default: 1,', 'default: 9,')
+    const file = modelFile(`ballast-table-${workers}.ts`, ballast, allocate, larger)
     const { result } = await found(file, '--table', '--memory', '380m', '--workers', workers)
-    expect(result).toEqual((await found(modelFile(`light-${workers}.ts`), '--table', '--workers', '1')).result)
+    expect(result).toEqual((await found(modelFile(`light-${workers}.ts`, '', '', larger), '--table', '--workers', '1')).result)
   })
 
   it('a check that exceeds the limit by itself is inconclusive', async () => {
