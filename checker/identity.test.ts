@@ -221,6 +221,8 @@ describe('an error fails the check at its line even if the model catches it', ()
     ['then', 's.queue.shift().id++', /changes an argument or an element of a collection in place; change a copy/],
     ['then', 's.list.includes(s.other.copy)', /equal to an element but not the same object; compare by value/],
     ['then', 's.list.owner = 1', /keeps only its elements; use a record/],
+    ['then', 's.other.copy = s.set', /stores a set in a cell; store its elements/],
+    ['then', 's.family = []', /change its members instead/],
     ['then', 'id(-1)', /an id is a whole number/],
     ['then', 'this.c.sise', /unknown constant "sise"/],
     ['then', "this.bug('none')", /unknown bug "none"/],

@@ -10,3 +10,6 @@ export const memoize: Lodash['memoize'] = lodash.memoize
 export const pick: Lodash['pick'] = lodash.pick
 export const sortBy: Lodash['sortBy'] = lodash.sortBy
 export const uniqBy: Lodash['uniqBy'] = lodash.uniqBy
+
+/** The module object itself, which a model that imports lodash may share with us. */
+export const lodashModule: object = lodash

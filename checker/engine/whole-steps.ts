@@ -25,6 +25,8 @@ export class WholeSteps {
   readonly #probes: Probes
   readonly #slots: number
   readonly #pair: Int32Array
+  /** By probe, whether it compares the same place before and after. */
+  readonly #comparesTwins: boolean[] = []
   readonly #judging: (what: string, check: StepProperty['check']) => MemoizedFunction<Judgement>
 
   constructor(program: Program, memo: MemoContext, values: SlotValues) {
@@ -103,8 +105,9 @@ export class WholeSteps {
   /** Whether a probe compares a place with itself in a slot that the step leaves unchanged. The answer then does not depend on the slot's value. */
   #isAlwaysEqual(probe: number): boolean {
     const { slot, part } = this.#probes.partOf(probe)
-    if (part?.kind !== 'equals' || Math.abs(slot - part.otherSlot) !== this.#slots) return false
-    return this.#pair[slot] === this.#pair[part.otherSlot] && sameJson(part.path, part.otherPath)
+    if (part?.kind !== 'equals') return false
+    this.#comparesTwins[probe] ??= Math.abs(slot - part.otherSlot) === this.#slots && sameJson(part.path, part.otherPath)
+    return this.#comparesTwins[probe] && this.#pair[slot] === this.#pair[part.otherSlot]
   }
 }
 

@@ -15,14 +15,14 @@ export interface CellPath {
 }
 
 /** Rebuilds an element of `over` in a later call on the same state. */
-export interface Binding {
+export interface ArgumentBinding {
   /** Equal if the element has the same parts of cells in the same positions; empty if it has none. */
   readonly key: string
   resolve(cell: (slot: number) => unknown): unknown
 }
 
 /** @param locate returns the position of an object that is a part of a cell, and `undefined` for any other */
-export function bindArgument(element: unknown, locate: (value: object) => CellPath | undefined, reveal: Reveal): Binding {
+export function bindArgument(element: unknown, locate: (value: object) => CellPath | undefined, reveal: Reveal): ArgumentBinding {
   const place = typeof element === 'object' && element !== null ? locate(element) : undefined
   if (place !== undefined) {
     const { slot, path } = place
@@ -93,7 +93,7 @@ export function recordDefinition(over: object): void {
 }
 
 /** Returns the argument for the current call. `bindings` has one entry for each of the equal elements that `over` listed. */
-export function resolveArgument(bindings: readonly Binding[], cell: (slot: number) => unknown, over: object): unknown {
+export function resolveArgument(bindings: readonly ArgumentBinding[], cell: (slot: number) => unknown, over: object): unknown {
   const ambiguity = (): UserError => {
     const error = new UserError('bad-model', ambiguityText('`over`', 'over: (s) => s.list.keys()'))
     error.stack = definitions.get(over)?.stack ?? ''

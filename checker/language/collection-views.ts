@@ -64,7 +64,7 @@ function requirePattern(given: unknown): object {
 const arrayMutators = new Set(['copyWithin', 'fill', 'pop', 'push', 'reverse', 'shift', 'sort', 'splice', 'unshift'])
 
 /** A collection that reads like an array and changes only through its operations. */
-abstract class ListView extends View {
+abstract class ListHandle extends View {
   protected readonly access: SlotAccess
   protected readonly slot: number
   /** The query that lists the arguments for `over`, and the one that lists the array's elements. */
@@ -146,7 +146,7 @@ abstract class ListView extends View {
 const bagMembers = ['size', 'has', 'count', 'where', 'add', 'remove']
 const bagQueries = ['members', 'all'] as const
 
-class BagView extends ListView {
+class BagHandle extends ListHandle {
   protected readonly members = bagMembers
   protected readonly remedy = 'a bag, which changes only by add() and remove()'
 
@@ -163,7 +163,7 @@ const fifoMembers = ['front', 'first', 'push', 'shift']
 const fifoQueries = ['members', 'members'] as const
 const frontQueries = ['front', 'front'] as const
 
-class FifoView extends ListView {
+class FifoHandle extends ListHandle {
   protected readonly members = fifoMembers
   protected readonly remedy = 'a fifo, which changes only by push() and shift()'
   #front: object | null = null
@@ -173,7 +173,7 @@ class FifoView extends ListView {
     if (name === 'first') return this.#first()
     if (name === 'shift') return () => this.#shift()
     if (name === 'push') return (...elements: unknown[]) => this.#push(elements)
-    this.#front ??= new FrontView(this.access, this.slot, frontQueries).proxy
+    this.#front ??= new FrontHandle(this.access, this.slot, frontQueries).proxy
     return this.#front
   }
 
@@ -208,7 +208,7 @@ class FifoView extends ListView {
   }
 }
 
-class FrontView extends ListView {
+class FrontHandle extends ListHandle {
   protected readonly members = []
   protected readonly remedy = 'the front of a fifo, which cannot be changed'
 
@@ -227,7 +227,7 @@ const addedWhileIteratingMax = 1000
  * The members of a set, and the proxy handler that exposes them lazily. Node recognizes a `Set` by an internal slot that no proxy has, so any
  * reflection on the proxy repeats the call with a native `Set` that has the same members.
  */
-class SetView implements ProxyHandler<object> {
+class SetHandle implements ProxyHandler<object> {
   readonly exposed: object
   readonly #access: SlotAccess
   readonly #slot: number
@@ -376,6 +376,6 @@ class SetView implements ProxyHandler<object> {
 /** `util.inspect` bypasses traps and looks at the target. */
 const lazySetTarget: object = Object.create({ [inspect.custom]: requireNative })
 
-export const bagHandle = (access: SlotAccess, slot: number): object => new BagView(access, slot, bagQueries).proxy
-export const fifoHandle = (access: SlotAccess, slot: number): object => new FifoView(access, slot, fifoQueries).proxy
-export const setHandle = (access: SlotAccess, slot: number): object => new SetView(access, slot).exposed
+export const bagHandle = (access: SlotAccess, slot: number): object => new BagHandle(access, slot, bagQueries).proxy
+export const fifoHandle = (access: SlotAccess, slot: number): object => new FifoHandle(access, slot, fifoQueries).proxy
+export const setHandle = (access: SlotAccess, slot: number): object => new SetHandle(access, slot).exposed

@@ -6,8 +6,9 @@
 import { syncBuiltinESMExports } from 'node:module'
 import { types } from 'node:util'
 import { DefaultSerializer } from 'node:v8'
+import { lodashModule } from '../../core/collections.ts'
 import { calls, requireNative } from './call.ts'
-import { domainOf } from './collections.ts'
+import { isSetHandle } from './collections.ts'
 
 // Symbol.for: a user's model file may load a second copy of this module.
 const wrapped: unique symbol = Symbol.for('counterpoint.wrapped') as never
@@ -17,7 +18,10 @@ export function wrapNativeFunctions(): void {
   const copy = (value: unknown): unknown => copyWithoutProxies(value, new Map())
   wrap(globalThis, 'structuredClone', copy)
   wrap(DefaultSerializer.prototype, 'writeValue', copy)
-  wrap(types, 'isSet', (value) => (types.isProxy(value) && !Array.isArray(value) && domainOf(value) ? requireNative() : value))
+  const nativeSet = (value: unknown): unknown => (types.isProxy(value) && isSetHandle(value) ? requireNative() : value)
+  wrap(types, 'isSet', nativeSet)
+  // Our own copy of lodash, which a model may share, has already captured the original.
+  wrap(lodashModule, 'isSet', nativeSet)
   syncBuiltinESMExports()
 }
 

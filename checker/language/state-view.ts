@@ -38,7 +38,7 @@ export class StateObjects implements SlotAccess {
 
   /** @param isOptional whether a missing slot exists with other constants or bugs, and therefore reads as `undefined` */
   record(nodes: ReadonlyMap<string, SlotNode>, isOptional: (name: string) => boolean): Record<string, unknown> {
-    return new RecordView(this, nodes, isOptional).proxy as Record<string, unknown>
+    return new StateHandle(this, nodes, isOptional).proxy as Record<string, unknown>
   }
 
   read(node: SlotNode): unknown {
@@ -50,7 +50,10 @@ export class StateObjects implements SlotAccess {
   write(node: SlotNode, value: unknown): void {
     if (node.slot.kind === 'cell') this.set(node.from, value)
     // As in `s.seen = s.seen.add(x)`.
-    else if (value !== this.read(node)) fail('bad-operation', `assigns ${node.name}, which is not a cell; call its operations instead`)
+    else if (value !== this.read(node)) {
+      const remedy = node.slot.kind === 'family' ? `change its members instead, as in s.${node.name}[i]` : 'call its operations instead'
+      fail('bad-operation', `assigns ${node.name}, which is not a cell; ${remedy}`)
+    }
   }
 
   // Handles reach their slots through the following methods, so a model cannot swallow an error from any kind of slot.
@@ -94,7 +97,7 @@ export class StateObjects implements SlotAccess {
 
   #create(node: SlotNode): object {
     const { slot } = node
-    if (slot.kind === 'family') return new FamilyView(this, node).proxy
+    if (slot.kind === 'family') return new FamilyHandle(this, node).proxy
     if (slot.kind === 'accumulator') return (slot as AccumulatorSlot<unknown, unknown>).handle(this, node.from)
     return (slot as CompositeSlot<unknown, unknown>).view(this.record(node.parts, isAlwaysOptional))
   }
@@ -102,7 +105,7 @@ export class StateObjects implements SlotAccess {
 
 const isAlwaysOptional = (): boolean => true
 
-class RecordView extends View {
+class StateHandle extends View {
   readonly #objects: StateObjects
   readonly #nodes: ReadonlyMap<string, SlotNode>
   readonly #isOptional: (name: string) => boolean
@@ -146,7 +149,7 @@ type Visitor = (member: unknown, index: number, family: unknown) => unknown
 
 const resizers = new Set(['pop', 'push', 'shift', 'unshift'])
 
-class FamilyView extends View {
+class FamilyHandle extends View {
   readonly #objects: StateObjects
   readonly #node: SlotNode
 

@@ -103,8 +103,19 @@ function declaredSymmetry(where: string, slots: readonly FlatSlot[], ids: Symmet
     const kind = slot.kind === 'accumulator' ? slot.type.name : null
     if (byFamily.has(family) && kind !== null && collectionOrders[kind] === undefined)
       throw badModel(`${where}: slot ${name} is a ${kind}, in which processes cannot be exchanged; leave it out`)
-    return { perId, kind, annotation: getOrMake(annotations, family, () => new Annotation(perId?.['~perId'] ?? names, where, family)) }
+    return {
+      perId,
+      kind,
+      annotation: getOrMake(annotations, family, () => new Annotation(perId?.['~perId'] ?? names, where, family, ids.flat())),
+    }
   })
+  const findUnmovedFamilies = (): string[] =>
+    [...byFamily].flatMap(([family, names]) => {
+      // The families inside a network are annotated by the network, not by the model.
+      if (!isPerId(names) || family.includes('.') || !members.has(`${family} 0`)) return []
+      const isUnmoved = ids.flat().length > 0 && !ids.flat().some((id) => members.has(`${family} ${id - names.first}`))
+      return isUnmoved ? [describeUnmoved(where, family)] : []
+    })
   const of: Symmetry['value'] = (slot, value, to) => (named[slot] as (typeof named)[number]).annotation.rename(value, to)
   return {
     ids,
@@ -121,7 +132,7 @@ function declaredSymmetry(where: string, slots: readonly FlatSlot[], ids: Symmet
     value: of,
     element: of,
     collection: (slot) => collectionOrders[named[slot]?.kind ?? ''] ?? null,
-    findUnusedAnnotations: () => [...annotations.values()].flatMap((annotation) => annotation.findUnused()),
+    findUnusedAnnotations: () => [...findUnmovedFamilies(), ...[...annotations.values()].flatMap((annotation) => annotation.findUnused())],
   }
 }
 
@@ -172,6 +183,10 @@ function movedIndex(index: number, { first, side }: PerId, to: Renaming): number
   return to(Math.floor(index / side)) * side + to(index % side)
 }
 
+function describeUnmoved(where: string, path: string): string {
+  return `In the ${where}, perId moves no member of ${path}, because none belongs to one of the ids. If its first member is that of process n, write perId(..., n).`
+}
+
 /** A `Names` for one position in a slot. It renames values, and remembers whether it has ever fit one. */
 class Annotation {
   readonly #names: Names
@@ -179,18 +194,22 @@ class Annotation {
   readonly #path: string
   /** By field; the annotation for the members of a `perId` has the empty name. */
   readonly #inner: ReadonlyMap<string, Annotation>
+  readonly #ids: readonly number[]
+  /** For a `perId`, whether any value had a member for one of the ids. */
+  #hasMoved = false
   #hasFit = false
   /** The first value of a shape that the annotation cannot describe. */
   #misfit: Json | undefined
   readonly #seenFields: Set<string> = new Set()
 
-  constructor(names: Names, where: string, path: string) {
+  constructor(names: Names, where: string, path: string, ids: readonly number[]) {
+    this.#ids = ids
     this.#names = names
     this.#where = where
     this.#path = path
     const inner = typeof names !== 'object' ? [] : isPerId(names) ? [['', names['~perId']] as const] : Object.entries(names)
     this.#inner = new Map(
-      inner.map(([field, one]) => [field, new Annotation(one, where, field === '' ? `${path}[i]` : `${path}.${field}`)]),
+      inner.map(([field, one]) => [field, new Annotation(one, where, field === '' ? `${path}[i]` : `${path}.${field}`, ids)]),
     )
   }
 
@@ -228,6 +247,7 @@ class Annotation {
         `In the ${this.#where}, ${what} does not apply to ${this.#path}: it needs ${needs}, but found ${JSON.stringify(this.#misfit)}.`,
       )
     }
+    if (isPerId(names) && this.#hasFit && !this.#hasMoved) found.push(describeUnmoved(this.#where, this.#path))
     // A field that no value has may exist with other constants, so only likely typos are reported.
     const others = [...this.#seenFields].filter((field) => !this.#inner.has(field))
     for (const field of this.#inner.keys()) {
@@ -252,6 +272,7 @@ class Annotation {
     if (typeof value === 'object' && entries.length === 0) return value
     const isIndexed = entries.some(([key]) => isIndex(key))
     if (!this.#note(isIndexed, value)) return member.rename(value, to)
+    this.#hasMoved ||= entries.some(([key]) => this.#ids.includes(Number(key) + names.first))
     const moved = entries.map(([key, inner]): [string, Json] =>
       isIndex(key) ? [String(movedIndex(Number(key), names, to)), member.rename(inner, to)] : [key, inner],
     )

@@ -5,6 +5,7 @@
 import { inspect } from 'node:util'
 import { canonicalKey } from '../../core/json.ts'
 import { fail } from './call.ts'
+import { isSetHandle } from './collections.ts'
 
 // Symbol.for: a user's model file may load a second copy of this module.
 const handler: unique symbol = Symbol.for('counterpoint.view') as never
@@ -95,6 +96,7 @@ export abstract class View implements ProxyHandler<object> {
 
   set(target: object, key: string | symbol, value: unknown): boolean {
     if (typeof key === 'symbol') fail('not-plain-data', `assigns the key ${String(key)} in the state; use a string as the key`)
+    if (isSetHandle(value) && value !== this.read(key)) fail('not-plain-data', 'stores a set in a cell; store its elements, as in [...set]')
     if (isMirrored(target) && !Reflect.set(target, key, value)) return false
     this.write(key, value)
     return true

@@ -43,7 +43,8 @@ weaklyCached(x)
 [_.isEqual(x, copy), _.isEqual(first, x), _.isEqual({ x }, { x: first }), _.isMatch({ x }, { x: first })]
 [_.cloneDeep(x), _.clone(x)]
 [_.isEmpty(x), _.size(x), _.toArray(x), _.isArray(x), _.isPlainObject(x), _.isObject(x), _.isArrayLike(x)]
-[_.isSet(x), _.isMap(x), util.types.isSet(x)]
+[_.isSet(x), _.isMap(x)]
+util.types.isSet(x)
 [_.keys(x), _.values(x), _.toPairs(x), _.mapValues(x, (one) => [one]), _.map(x, (one, name) => [name, one])]
 [_.get(x, '0.id'), _.get(x, 'no.such'), _.has(x, 0), _.pick(x, ['id', 0]), _.omit(x, ['id']), _.pickBy(x, Boolean)]
 [_.merge({}, { x }), _.defaults({}, x), _.assign({}, x)]
