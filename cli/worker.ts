@@ -14,7 +14,7 @@ import { whole } from './quantities.ts'
 import { type CheckRequest, reproduceCommand } from './reproduce.ts'
 import { requestIn } from './sweep/asked.ts'
 import { OutageMonitor, openQueue, tryCleanup } from './sweep/connection.ts'
-import { Consumer, type JobResult, type Service } from './sweep/consumer.ts'
+import { Consumer, type JobResult, type JobService } from './sweep/consumer.ts'
 import { isolatedCapacity, needsIsolation, runIsolated } from './sweep/isolated-check.ts'
 import { type CheckOutcome, verdictOf } from './sweep/outcome.ts'
 import type { Failed } from './sweep/queue.ts'
@@ -51,7 +51,7 @@ async function work(names: readonly string[], { queue, histories = false, worker
   for (const name of names) sources.push({ name, ...(await loadInThread(name)) })
   const slots = Math.max(1, Math.floor(fitThreads(workers * count, io) / count))
   const services = sources.map(
-    (source): Service => ({
+    (source): JobService => ({
       ...source,
       run: source.topic.noun === 'model' ? checkRunner(source.name, slots * count) : historyRunner(source.name),
     }),
@@ -103,7 +103,7 @@ async function runInThread<Result>(task: WorkerTask, signal: AbortSignal): Promi
 }
 
 /** @param totalSlots how many jobs the worker runs at a time, of all kinds */
-function checkRunner(name: string, totalSlots: number): Service['run'] {
+function checkRunner(name: string, totalSlots: number): JobService['run'] {
   return async (payload, edition, signal) => {
     // The submitter may know the model by another name or path.
     const request: CheckRequest = { ...requestIn(payload), model: name }
@@ -119,7 +119,7 @@ function checkRunner(name: string, totalSlots: number): Service['run'] {
 }
 
 /** @param specFile the module of the user's specification; `null` for the bundled ones */
-function historyRunner(specFile: string | null): Service['run'] {
+function historyRunner(specFile: string | null): JobService['run'] {
   return async (payload, edition, signal) => {
     const job = payload as HistoryJob
     const flags = { ...flagsIn(job.flags), ...(specFile !== null && { model: specFile }) }

@@ -28,7 +28,7 @@ export interface JobResult {
 }
 
 /** One kind of job that a worker runs. */
-export interface Service extends WorkerSource {
+export interface JobService extends WorkerSource {
   /** The argument on the command line. */
   readonly name: string
   /** @returns `null` if the signal aborted the job */
@@ -78,7 +78,7 @@ interface HeldJob {
 
 export class Consumer {
   readonly #id: string = randomUUID()
-  readonly #service: Service
+  readonly #service: JobService
   readonly #context: WorkerContext
   readonly #held: Map<string, HeldJob> = new Map()
   readonly #executions: Set<Promise<void>> = new Set()
@@ -96,7 +96,7 @@ export class Consumer {
   #fatal: UserError | null = null
   #wake: () => void = () => {}
 
-  constructor(service: Service, context: WorkerContext) {
+  constructor(service: JobService, context: WorkerContext) {
     this.#service = service
     this.#context = context
     this.#snapshot = service.snapshot

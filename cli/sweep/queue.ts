@@ -26,20 +26,20 @@ export interface Topic {
   readonly noun: 'model' | 'specification'
 }
 
-export interface Version {
+export interface CodeVersion {
   /** See `packageBuild`. */
   readonly build: string
   readonly edition: Edition
 }
 
-export interface SubmitterPeer extends Version {
+export interface SubmitterPeer extends CodeVersion {
   readonly role: 'submitter'
   readonly id: string
   /** The late files that turned out to differ, by worker ID. Those workers must not take jobs from this queue. */
   readonly rejected: Readonly<Record<string, readonly string[]>>
 }
 
-export interface WorkerPeer extends Version {
+export interface WorkerPeer extends CodeVersion {
   readonly role: 'worker'
   readonly id: string
   /** How many jobs it runs at a time. */
@@ -78,7 +78,11 @@ const leaseMs = 15_000
 const dataMs = 60_000
 
 /** Describes how a worker differs from a submitter, to follow the word "worker". Returns `null` if they match. */
-export function describeMismatch(worker: Pick<WorkerPeer, 'id' | keyof Version>, submitter: SubmitterPeer, { noun }: Topic): string | null {
+export function describeMismatch(
+  worker: Pick<WorkerPeer, 'id' | keyof CodeVersion>,
+  submitter: SubmitterPeer,
+  { noun }: Topic,
+): string | null {
   if (worker.build !== submitter.build)
     return `runs another build of Counterpoint (${worker.build}, not ${submitter.build}); install the same one`
   const files = [...differences(submitter.edition, worker.edition), ...(submitter.rejected[worker.id] ?? [])]
@@ -130,7 +134,7 @@ export interface Poll {
 
 /** The keys of one version of a topic. */
 export class Channel {
-  readonly version: Version
+  readonly version: CodeVersion
   /** The name and options of the BullMQ queue. */
   readonly name: string
   readonly options: QueueBaseOptions
@@ -138,7 +142,7 @@ export class Channel {
   readonly #topicKey: (suffix: string) => string
   readonly #queueKey: (suffix: string) => string
 
-  constructor({ redis, bullmq }: QueueConnection, topic: Topic, version: Version) {
+  constructor({ redis, bullmq }: QueueConnection, topic: Topic, version: CodeVersion) {
     const files = sortBy(Object.entries(version.edition), ([name]) => name)
     const digest = createHash('sha256').update(JSON.stringify([version.build, files]))
     const keys = new bullmq.QueueKeys()
