@@ -129,6 +129,8 @@ describe('a field that reports the outcome', () => {
     expect([verdictOf(text), warningsOf(text)]).toEqual(['holds', [expect.stringContaining('status: timeout at h:2')]])
     expect(verdictOf(porcupine(['put', 'a', { Err: 0 }], ['get', '', { Value: '', Err: 0 }]))).toBe('violated')
     expect(verdictOf(porcupine(['put', 'a', null], ['get', '', { value: '', ok: false }]))).toContain('whether ok: false means')
+    expect(verdictOf(porcupine(['put', 'a', { ok: false }], ['get', '', 'a']))).toContain('put certainly had no effect')
+    expect(verdictOf(porcupine(['put', 'a', null], ['get', '', { Err: 2 }]))).toContain('whether Err: 2 means that the key was missing')
     expect(verdictOf(porcupine(['put', 'a', null], ['delete', '', { Err: 'ErrNoKey' }]))).toContain('means that the key was missing')
   })
 

@@ -9,6 +9,7 @@ import {
   isFailure,
   isLookupName,
   isReadName,
+  memoizeByText,
   type OutcomeField,
   selectDecisive,
 } from '../../../properties/outcome-fields.ts'
@@ -34,6 +35,8 @@ export const porcupineExample = '{"ClientId": 0, "Input": {"op": "put", "key": "
 const operationCodes = ['get', 'put', 'append']
 const valueName = /^(?:value|val|arg|argument|result|ok)$/
 const updateName = /^(?:put|write|append|delete)$/
+/** The fields that make an operation indeterminate, whatever the specification is. */
+const documentedName = /^(?:err|error|unknown)$/
 
 interface Request {
   readonly f: string
@@ -44,16 +47,14 @@ interface Request {
 }
 
 /** Programs spell field names in their own way; this is the name in lower case, without underscores. */
-export function normalizeName(name: string): string {
-  return name.toLowerCase().replaceAll('_', '')
-}
+export const normalizeName: (name: string) => string = memoizeByText((name) => name.toLowerCase().replaceAll('_', ''))
 
 function normalizeNames(record: Fields): Fields {
   return Object.fromEntries(Object.entries(record).map(([name, value]) => [normalizeName(name), value]))
 }
 
-/** @returns the calls, in the order of the records */
-export function interpretCalls(records: readonly PorcupineRecord[], notes: ReadNotes): PorcupineCall[] {
+/** @returns the calls, in the order of the records; null for one that did not happen */
+export function interpretCalls(records: readonly PorcupineRecord[], notes: ReadNotes): (PorcupineCall | null)[] {
   const requests = records.map(parseRequest)
   requireDefaultCodes(records, requests)
   const outputs = new OutputReader(records, requests, notes)
@@ -88,14 +89,13 @@ function isZero(value: Value | undefined): boolean {
 /** Rejects a file whose operations with the code 1 or 2 cannot be puts or appends, because none of them has a value to write. */
 function requireDefaultCodes(records: readonly PorcupineRecord[], requests: readonly Request[]): void {
   for (const code of [1, 2]) {
-    const positions = requests.flatMap((request, i) => (request.code === code ? [i] : []))
-    const having = positions.map((i) => ({ ...(requests[i] as Request), ...(records[i] as PorcupineRecord) }))
-    const [first] = having
-    if (first === undefined || !having.every(({ argument }) => isZero(argument))) continue
-    const returnsValue = ({ output }: PorcupineRecord): boolean => isRecord(output) && !isZero(normalizeNames(output)['value'])
+    const first = records[requests.findIndex((request) => request.code === code)]
+    if (first === undefined || requests.some((request) => request.code === code && !isZero(request.argument))) continue
+    const isEmptyPut = ({ argument }: Request, { output }: PorcupineRecord): boolean =>
+      argument !== null && (!isRecord(output) || isZero(normalizeNames(output)['value']))
     // A program may put only the empty text or zero.
-    if (code === 1 && requests.some((request) => request.code === 0) && having.every((one) => one.argument !== null && !returnsValue(one)))
-      continue
+    const putsOnlyZero = requests.every((request, i) => request.code !== 1 || isEmptyPut(request, records[i] as PorcupineRecord))
+    if (code === 1 && putsOnlyZero && requests.some((request) => request.code === 0)) continue
     first.refuse(
       `found the Op ${code}, which means ${operationCodes[code]} by default, but no operation with this Op has a value to write; ` +
         'give the operations names, such as "Op": "delete"',
@@ -119,7 +119,7 @@ class OutputReader {
     )
   }
 
-  read(record: PorcupineRecord, { f, key, argument }: Request): PorcupineCall {
+  read(record: PorcupineRecord, { f, key, argument }: Request): PorcupineCall | null {
     const { result, fields } = this.#split(record, f)
     const call: PorcupineCall = { f, key, input: argument, output: result, isUnknown: false }
     // Only a read uses its `found` flag.
@@ -150,6 +150,11 @@ class OutputReader {
         raise(`that ${f} failed or that there was no value`, 'use "found" or "error" instead')
       )
         return missing
+      const mayMeanMissing = signal === 'error' && (typeof value === 'number' || /key|gone|nil\b/i.test(showValue(value)))
+      if (isReadName(f) && mayMeanMissing && raise('that the key was missing', 'record a missing key as "found": false')) return missing
+      const mayBeDefinite = updateName.test(f) && !documentedName.test(normalizeName(name)) && /^(?:negative|conflict|error)$/.test(signal)
+      if (mayBeDefinite && raise(`that ${f} certainly had no effect`, 'remove the operation if so, otherwise record an "error"'))
+        return null
       const isRejected = signal === 'conflict' || signal === 'missing'
       if (f === 'cas' && isRejected && raise('that the comparison failed', 'record a failed comparison as the Output false'))
         return { ...call, output: false }
@@ -179,7 +184,7 @@ class OutputReader {
     for (const [name, value] of Object.entries(output)) {
       const normalized = normalizeName(name)
       const signal = classifyField(name, value)
-      const isDocumented = /^(?:err|error|unknown)$/.test(normalized)
+      const isDocumented = documentedName.test(normalized)
       if (signal !== null && (isDocumented || (!this.#dataFields.has(normalized) && (isBuiltIn || this.#isOutcomeOf(signal, name)))))
         fields.push({ name, value, signal })
       else if (!isDocumented) rest[normalized] = value

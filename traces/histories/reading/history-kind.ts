@@ -3,7 +3,7 @@ import { requireOptions } from '../../../core/history-options.ts'
 import { isList } from '../../../core/value.ts'
 import type { Value } from '../../../properties/index.ts'
 import { fileChunks } from './file-chunks.ts'
-import { openFile, type ReadOptions, readOptionNames } from './read.ts'
+import { openFile, type ReadOptions, readOptionNames, recognizeModel } from './read.ts'
 
 export type HistoryKind = 'operations' | 'transactions'
 
@@ -17,11 +17,9 @@ const eventsMax = 1000
 export function historyKind(path: string, options: Partial<ReadOptions> = {}): HistoryKind {
   requireOptions('historyKind', options, readOptionNames)
   const file = options.file ?? path
-  const { model, events, close } = openFile(fileChunks(path, file), { ...options, file })
-  if (model !== null) {
-    close()
-    return model === 'rw-register' ? 'transactions' : 'operations'
-  }
+  const model = recognizeModel(fileChunks(path, file), { ...options, file })
+  if (model !== null) return model === 'rw-register' ? 'transactions' : 'operations'
+  const { events } = openFile(fileChunks(path, file), { ...options, file })
   let seen = 0
   let isEmpty = false
   for (const { value } of events) {

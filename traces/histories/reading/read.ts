@@ -167,6 +167,16 @@ export function openFile(chunks: Iterable<Uint8Array>, options: ReadOptions, sha
   }
 }
 
+/** The specification that the beginning of a file names, without reading its events; null if it names none. */
+export function recognizeModel(chunks: Iterable<Uint8Array>, options: ReadOptions): string | null {
+  const source = new TextSource(chunks, options.file)
+  try {
+    return told(source, options).model
+  } finally {
+    source.close()
+  }
+}
+
 export function* streamed(events: Iterable<HistoryEvent<Value>>, { order }: ClientEvents): Generator<HistoryEvent<Value>, void, undefined> {
   for (const event of events) {
     const { misplaced } = order
@@ -344,33 +354,39 @@ function* accepted(
   last: Position,
   ties: TieBreaker | null,
 ): Generator<HistoryEvent<Value>, void, undefined> {
-  const tied = new Map<HistoryEvent<Value>, RawEvent>()
-  let tiedTime: number | undefined
+  /** The current run of events with one time, and their raw events. */
+  const tied: HistoryEvent<Value>[] = []
+  const tiedRaw: RawEvent[] = []
   const moveTo = ({ line, index }: RawEvent): void => {
     last.line = line
     last.fileIndex = typeof index === 'number' ? index : undefined
   }
   function* flush(): Generator<HistoryEvent<Value>, void, undefined> {
-    const group = [...tied.keys()]
-    let index = group[0]?.index ?? 0
-    for (const event of ties?.arrange(group) ?? group) {
-      moveTo(tied.get(event) as RawEvent)
-      yield event.index === index ? event : { ...event, index }
-      index++
+    const first = tied[0]?.index ?? 0
+    for (const [i, event] of (ties?.arrange(tied) ?? tied).entries()) {
+      moveTo(tiedRaw[event.index - first] as RawEvent)
+      yield { ...event, index: first + i }
     }
-    tied.clear()
+    tied.length = 0
+    tiedRaw.length = 0
   }
   try {
     for (const raw of events) {
       const event = clients.accept(raw)
       if (event === null) continue
-      if (tied.size > 0 && event.time !== tiedTime) yield* flush()
+      if (tied.length > 0 && event.time !== tied[0]?.time) {
+        if (tied.length > 1) yield* flush()
+        else {
+          moveTo(tiedRaw.pop() as RawEvent)
+          yield tied.pop() as HistoryEvent<Value>
+        }
+      }
       if (ties === null || event.time === undefined || clients.order.hasIndexes) {
         moveTo(raw)
         yield event
       } else {
-        tied.set(event, raw)
-        tiedTime = event.time
+        tied.push(event)
+        tiedRaw.push(raw)
       }
     }
     yield* flush()
