@@ -4,11 +4,12 @@
  */
 import { plural } from '../core/text/quantities.ts'
 import { isList, type Value } from '../core/value.ts'
+import { keyValueWithEmptyAsMissing } from './empty-as-missing.ts'
 import type { HistoryEvent } from './history.ts'
 import { returnsValue } from './operation.ts'
 import { classifyResult } from './result-convention.ts'
 import type { Spec } from './spec.ts'
-import { keyValue, keyValueWithEmptyAsMissing } from './specs/key-value.ts'
+import { keyValue } from './specs/key-value.ts'
 import { UpdateResults } from './update-results.ts'
 
 interface CallCount {

@@ -8,7 +8,7 @@ import type { Field } from '../formats/field-names.ts'
 import type { RawEvent } from '../formats/raw-event.ts'
 import { quoted, type TextSource } from '../formats/text-source.ts'
 import { type HistoryClock, momentOf } from '../formats/time-unit.ts'
-import type { CompletionOutcomes, Outcome } from './completion-outcomes.ts'
+import type { CompletionOutcomes, InterpretedCompletion } from './completion-outcomes.ts'
 import { EventOrder } from './event-order.ts'
 import { isNemesis, isTuple } from './independent.ts'
 import type { Mended } from './mended.ts'
@@ -157,7 +157,7 @@ export class ClientEvents {
         `the ${f} of process ${process} returns with key ${showValue(raw.key, 40)}, expected ${key === undefined ? 'none' : showValue(key, 40)} as in its invocation (line ${client.line})`,
       )
     }
-    const outcome: Outcome = { type, value, observed: raw.observed }
+    const outcome: InterpretedCompletion = { type, value, observed: raw.observed }
     this.#options.outcomes.interpret(raw, client.f, client.input, outcome)
     this.missing.completion(process, client.f, raw)
     client.state = outcome.type === 'info' ? 'crashed' : 'closed'

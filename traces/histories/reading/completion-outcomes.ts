@@ -24,7 +24,7 @@ import type { RawEvent } from '../formats/raw-event.ts'
 import type { Ambiguity, ReadNotes } from '../formats/read-notes.ts'
 import { quoted, type TextSource } from '../formats/text-source.ts'
 
-export interface Outcome {
+export interface InterpretedCompletion {
   type: Completion
   value: Value
   observed: boolean | undefined
@@ -63,7 +63,7 @@ export class CompletionOutcomes {
   }
 
   /** Updates `outcome` in place. */
-  interpret(raw: RawEvent, f: string, input: Value, outcome: Outcome): void {
+  interpret(raw: RawEvent, f: string, input: Value, outcome: InterpretedCompletion): void {
     const fields = raw.others === undefined ? noFields : this.#findFields(raw.others)
     if (outcome.type !== 'ok') {
       this.#interpretFailure(raw, f, fields, outcome)
@@ -85,7 +85,7 @@ export class CompletionOutcomes {
     return fields
   }
 
-  #interpretSuccess(raw: RawEvent, f: string, fields: readonly OutcomeField[], outcome: Outcome): void {
+  #interpretSuccess(raw: RawEvent, f: string, fields: readonly OutcomeField[], outcome: InterpretedCompletion): void {
     for (const field of fields) this.#inspectStatus(raw, field, outcome)
     const { name, value, signal } = selectDecisive(fields) as OutcomeField
     const isFlag = typeof value === 'boolean' || value === 0 || value === 1
@@ -108,7 +108,7 @@ export class CompletionOutcomes {
   }
 
   /** A status that is sometimes a success and sometimes unrecognized may report failures. */
-  #inspectStatus(raw: RawEvent, { name, value, signal }: OutcomeField, outcome: Outcome): void {
+  #inspectStatus(raw: RawEvent, { name, value, signal }: OutcomeField, outcome: InterpretedCompletion): void {
     if (signal !== 'success' && signal !== 'unrecognized') return
     const status = this.#statuses.get(name) ?? { hasSucceeded: false }
     this.#statuses.set(name, status)
@@ -127,7 +127,7 @@ export class CompletionOutcomes {
     }))
   }
 
-  #interpretFailure(raw: RawEvent, f: string, fields: readonly OutcomeField[], outcome: Outcome): void {
+  #interpretFailure(raw: RawEvent, f: string, fields: readonly OutcomeField[], outcome: InterpretedCompletion): void {
     const { value: reason } = outcome
     const isKeyword = isReadName(f) && typeof reason === 'string' && reason.startsWith(':')
     const decisive = selectDecisive(isKeyword ? [...fields, { name: 'value', value: reason, signal: classifyText(reason) }] : fields)
@@ -166,7 +166,7 @@ export class CompletionOutcomes {
   }
 
   /** A read may return a placeholder such as "NOT_FOUND" or "timeout" instead of a value. */
-  #inspectPlaceholder(raw: RawEvent, f: string, outcome: Outcome): void {
+  #inspectPlaceholder(raw: RawEvent, f: string, outcome: InterpretedCompletion): void {
     const { value } = outcome
     const { initial, hasCustomSpec } = this.#notes.context
     const { hasZeroValues, startsEmpty } = this.#options
@@ -189,7 +189,7 @@ export class CompletionOutcomes {
   }
 
   /** An update may repeat its argument in `value` and carry its real result in another field. */
-  #inspectResultFields(raw: RawEvent, f: string, others: ReadonlyMap<string, Value>, outcome: Outcome): void {
+  #inspectResultFields(raw: RawEvent, f: string, others: ReadonlyMap<string, Value>, outcome: InterpretedCompletion): void {
     for (const [name, value] of others) {
       if (!isResultName(name)) continue
       const isPrevious = /^(?:prev|old)/i.test(name)

@@ -3,7 +3,7 @@ import { HistoryError, isHistoryError } from '../../../core/history-error.ts'
 import type { HistoryJudgement } from '../../../properties/index.ts'
 import { type Ambiguity, describeAmbiguity, ReadNotes } from '../formats/read-notes.ts'
 
-type Verdict = HistoryJudgement['verdict']
+type LevelVerdict = HistoryJudgement['verdict']
 
 export interface AmbiguityReview {
   readonly warnings: readonly string[]
@@ -19,8 +19,8 @@ export interface AmbiguityReview {
  */
 export function reviewAmbiguities(
   notes: ReadNotes,
-  verdicts: readonly Verdict[],
-  recheck: (notes: ReadNotes) => readonly Verdict[],
+  verdicts: readonly LevelVerdict[],
+  recheck: (notes: ReadNotes) => readonly LevelVerdict[],
   observesFailures = false,
 ): AmbiguityReview {
   const ambiguities = notes.ambiguities.filter(({ isAboutObservedFailure }) => observesFailures || !isAboutObservedFailure)
@@ -31,7 +31,7 @@ export function reviewAmbiguities(
   for (const group of groups) {
     const [first] = group
     if (first === undefined) continue
-    const isAtStake = (verdict: Verdict): boolean => first.threatens === 'both' || first.threatens === verdict
+    const isAtStake = (verdict: LevelVerdict): boolean => first.threatens === 'both' || first.threatens === verdict
     if (!verdicts.some(isAtStake)) continue
     const others = tryAlternatives(notes, group, recheck)
     if (others === null && group.length > 1) groups.push(...group.map((one) => [one]))
@@ -50,8 +50,8 @@ export function reviewAmbiguities(
 function tryAlternatives(
   { context }: ReadNotes,
   ambiguities: readonly Ambiguity[],
-  recheck: (notes: ReadNotes) => readonly Verdict[],
-): readonly Verdict[] | null {
+  recheck: (notes: ReadNotes) => readonly LevelVerdict[],
+): readonly LevelVerdict[] | null {
   try {
     return recheck(new ReadNotes({ ...context, alternatives: new Set(ambiguities.map(({ id }) => id)) }))
   } catch (error) {

@@ -1,0 +1,30 @@
+import { equal, type Value } from '../core/value.ts'
+import { isDone } from './signature.ts'
+import type { Operation, Outcome, Spec } from './spec.ts'
+import { keyValue } from './specs/key-value.ts'
+import { compareAndSet } from './specs/register.ts'
+
+/** The specification `key-value` for clients that read a missing key as `""`: null and `""` are one value. */
+export const keyValueWithEmptyAsMissing: Spec<Value> = {
+  ...keyValue,
+  operations: {
+    ...keyValue.operations,
+    get: readEmptyAsMissing,
+    read: readEmptyAsMissing,
+    put: (_, value: Value) => ({ state: value ?? '' }),
+    write: (_, value: Value) => ({ state: value ?? '' }),
+    delete: () => ({ state: '' }),
+    cas: (value, [from, to]: [Value, Value]) =>
+      to === null && equal(value, from ?? '')
+        ? { state: '', returns: (output) => isDone(output, [from, to]) }
+        : compareAndSet(from === null && value === '' ? null : value, [from, to]),
+  },
+  access: (operation) => {
+    const { reads, writes } = keyValue.access?.(operation) ?? {}
+    return { ...(reads !== undefined && { reads: reads ?? '' }), ...(writes !== undefined && { writes: writes ?? '' }) }
+  },
+}
+
+function readEmptyAsMissing(value: Value, _: never, { output }: Operation): Outcome<Value> {
+  return { returns: value === '' && output === null ? null : value }
+}
