@@ -64,7 +64,7 @@ it('a pending call beside a successful read passes with a warning', async () => 
 })
 
 it('an empty log is not explained by a model', () => {
-  expect(() => expect([]).toBeExplainedBy(raft)).toThrow('the log is empty')
+  expect(() => expect([]).toBeExplainedBy(raft)).toThrow('no events')
 })
 
 it('a recorded result that equals its argument is real, also in copies and saved files', async () => {

@@ -90,7 +90,6 @@ function passes(matcher: unknown, verdict: Verdict, wanted: Verdict): boolean {
 export function toBeExplainedBy(this: MatcherState, log: unknown, model: Model, options: ValidateOptions = {}): Matched {
   if (!Array.isArray(log)) throw new TypeError('expected a list of events, such as { action, args, state }')
   const validation = validate(requireModel(model), log as readonly LogEvent[], options)
-  if (log.length === 0) throw new TypeError('the log is empty, so there is nothing to check; log the events of the tested run')
   // Vitest leaves it undefined where there is no `.not`; an inconclusive search fails both ways.
   const pass = validation.verdict === 'explained' || (validation.verdict === 'inconclusive' && this.isNot === true)
   return { pass, message: () => showValidation(validation, options.where === undefined ? {} : { where: options.where }) }
