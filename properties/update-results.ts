@@ -11,6 +11,9 @@ import { outcomesOf } from './outcomes.ts'
 import { acknowledgement, isDone } from './signature.ts'
 import type { Apply, Operation, Spec } from './spec.ts'
 
+/** The history is valid, but is linearizable only if the results of its writes are ignored. */
+export class UnexplainedResultsError extends HistoryError {}
+
 interface Update {
   readonly f: string
   readonly key: Value
@@ -89,7 +92,7 @@ export class UpdateResults {
     // At a weaker level an error would hide the violations of stronger ones.
     if (judgement.level === 'linearizable' && verdicts.every((verdict) => verdict === 'violated')) {
       const problem = `${subject} are neither the arguments nor the previous values of their keys`
-      throw new HistoryError(
+      throw new UnexplainedResultsError(
         'history-operation',
         `${problem}; if they should be the previous values, the history is not linearizable; ${remedy}`,
       )

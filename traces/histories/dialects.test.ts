@@ -189,6 +189,7 @@ describe('a run of a map', () => {
           typeof dialect.names['get'] === 'string' &&
           !unclear.some((one) => one === dialect.missing) &&
           !dialect.returnsPrevious &&
+          !('Success' in dialect.timeout) &&
           (layout === 'by time' || layout === 'by client')
         const found = checkOperations(texts, { stream: layout === 'streamed', ...(isPlain && { initial: '' }) })
         tally.add(found, isLinearizable(run, false), isPlain, texts)

@@ -169,6 +169,12 @@ describe('an unknown field', () => {
     expect(reading(30)).toBe('violated')
   })
 
+  it('is rejected if it changes the verdict only together with another ambiguity', () => {
+    const read = ['read', null, { value: 1, wall: 4 }, { wall: 3 }] as const
+    const write = ['write', 1, { type: 'fail', error: 'timeout', wall: 2 }, { wall: 1 }] as const
+    expect(verdictOf(events(read, write), { initial: 0 })).toMatch(/can have taken effect.*rename wall to time/)
+  })
+
   it('is rejected if it may name the object, or hold the result', () => {
     const [x, y] = [{ register: 'x' }, { register: 'y' }]
     expect(verdictOf(events(['write', 1, {}, x], ['write', 2, {}, y], ['read', null, { value: 1 }, x]))).toContain(

@@ -10,7 +10,9 @@ export function placed<T>(file: string, run: () => T, lineOf?: (event: number) =
   } catch (error) {
     if (!(error instanceof HistoryError) || error.message.startsWith(`${file}:`)) throw error
     const line = error.event === undefined ? undefined : lineOf?.(error.event)
-    if (line === undefined) throw new HistoryError(error.code, `${file}: ${error.message}`)
-    throw new HistoryError(error.code, `${file}:${line}: ${error.message.replace(`event ${error.event}: `, '')}`)
+    // Callers distinguish the subclasses.
+    const SameError = error.constructor as typeof HistoryError
+    if (line === undefined) throw new SameError(error.code, `${file}: ${error.message}`)
+    throw new SameError(error.code, `${file}:${line}: ${error.message.replace(`event ${error.event}: `, '')}`)
   }
 }

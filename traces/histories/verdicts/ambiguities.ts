@@ -1,6 +1,7 @@
 /** Checks a history again with the alternative meaning of each ambiguity, so that no verdict rests on a guess. */
 import { HistoryError, isHistoryError } from '../../../core/history-error.ts'
 import type { HistoryJudgement } from '../../../properties/index.ts'
+import { UnexplainedResultsError } from '../../../properties/update-results.ts'
 import { type Ambiguity, describeAmbiguity, ReadNotes } from '../formats/read-notes.ts'
 
 type LevelVerdict = HistoryJudgement['verdict']
@@ -27,7 +28,8 @@ export function reviewAmbiguities(
   const doubts: (string | null)[] = verdicts.map(() => null)
   const threatening = (verdict: Ambiguity['threatens']): Ambiguity[] => ambiguities.filter(({ threatens }) => threatens === verdict)
   // Alternatives that pull in the same direction are tried together, since it may take all of them to overturn a verdict.
-  const groups = [...threatening('both').map((one) => [one]), threatening('violated'), threatening('holds')]
+  const directed = [threatening('violated'), threatening('holds')].filter((group) => group.length > 0)
+  const groups = [...directed, ...threatening('both').flatMap((one) => [[one], ...directed.map((group) => [...group, one])])]
   for (const group of groups) {
     const [first] = group
     if (first === undefined) continue
@@ -46,7 +48,7 @@ export function reviewAmbiguities(
   return { doubts, warnings: threatening('holds').map(describeAmbiguity) }
 }
 
-/** Returns null if the file is not a valid history under the alternatives, which rules them out. */
+/** Returns null if the file is not a valid history under the alternatives, which rules them out; no verdicts if it has none. */
 function tryAlternatives(
   { context }: ReadNotes,
   ambiguities: readonly Ambiguity[],
@@ -55,6 +57,7 @@ function tryAlternatives(
   try {
     return recheck(new ReadNotes({ ...context, alternatives: new Set(ambiguities.map(({ id }) => id)) }))
   } catch (error) {
+    if (error instanceof UnexplainedResultsError) return []
     if (isHistoryError(error)) return null
     throw error
   }
