@@ -14,7 +14,7 @@ import { levels } from './properties/levels/index.ts'
 import { levelNames } from './properties/levels/names.ts'
 import { specs } from './properties/specs/index.ts'
 import { workloads } from './properties/testing/workloads.ts'
-import { formats } from './traces/histories/formats/formats.ts'
+import { formats } from './histories/formats/formats.ts'
 import { targets } from './traces/replay/targets.ts'
 
 const read = (path: string): string => readFileSync(new URL(path, import.meta.url), 'utf8')

@@ -42,7 +42,7 @@ const isInstalled = (name: string, file: string): boolean =>
   name in manifest.dependencies ||
   (name in manifest.optionalDependencies && /^(traces\/replay|cli\/sweep)\//.test(file)) ||
   // The build puts what the page needs into it.
-  (name in manifest.devDependencies && file.startsWith('traces/html/page/')) ||
+  (name in manifest.devDependencies && file.startsWith('reports/html/page/')) ||
   (name in (manifest.peerDependencies ?? {}) && file.startsWith(`traces/${name}`) && dirname(file) === 'traces')
 const files = listFiles('.')
 const sources = files.filter((file) => /\.tsx?$/.test(file))

@@ -14,7 +14,7 @@ function hasRoom(folder: string): boolean {
   return bavail * bsize > 4 * 2 ** 30
 }
 
-const folders = ['core', 'checker', 'properties', 'models', 'traces', 'tla', 'cli', 'bench', 'docs', 'examples', 'released']
+const folders = ['core', 'io', 'checker', 'properties', 'models', 'tla', 'traces', 'histories', 'maelstrom', 'reports', 'api', 'cli', 'bench', 'docs', 'examples', 'released']
 const every = ['*.test.ts', `{${folders.join(',')}}/**/*.test.ts`]
 /** Tests whose names say that they take long, such as `catalogue.exhaustive.test.ts`, are left out of quick runs. */
 const slow = ['exhaustive', 'servers', 'browser'] as const
@@ -31,8 +31,8 @@ export default defineConfig({
   resolve: {
     alias: [
       { find: /^counterpoint$/, replacement: source('checker/index.ts') },
-      { find: /^counterpoint\/(models|properties|tla|traces)$/, replacement: source('$1/index.ts') },
-      { find: /^counterpoint\/(vitest|fast-check)$/, replacement: source('traces/$1.ts') },
+      { find: /^counterpoint\/(models|properties|tla)$/, replacement: source('$1/index.ts') },
+      { find: /^counterpoint\/(traces|vitest|fast-check)$/, replacement: source('api/$1.ts') },
     ],
   },
   test: {

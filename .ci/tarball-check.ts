@@ -40,7 +40,7 @@ step('the package installs from its tarball, without a warning about itself', ()
 step('it holds the build, its sources, the manual, the examples and the licence, and nothing else', () => {
   const files = listFiles(installed)
   const strangers = files.filter(
-    (file) => !/^(?:dist|core|checker|properties|models|traces|tla|cli|docs|examples)\/|^(?:LICENSE|README\.md|package\.json)$/.test(file),
+    (file) => !/^(?:dist|core|io|checker|properties|models|tla|traces|histories|maelstrom|reports|api|cli|docs|examples)\/|^(?:LICENSE|README\.md|package\.json)$/.test(file),
   )
   expectNone('files that no user needs', [
     ...strangers,
@@ -55,12 +55,12 @@ step('it holds the build, its sources, the manual, the examples and the licence,
       'docs/README.md',
       'dist/cli/main.js',
       'dist/checker/index.d.ts',
-      'dist/traces/html/page/page.js',
+      'dist/reports/html/page/page.js',
     ].filter((file) => !files.includes(file)),
   )
   const sources = files.filter((file) => file.endsWith('.ts') && !/^(dist|examples)\//.test(file))
   // The page of reports is bundled, from sources that no user needs.
-  const built = files.filter((file) => /^dist\/.*\.js$/.test(file) && !file.startsWith('dist/traces/html/page/'))
+  const built = files.filter((file) => /^dist\/.*\.js$/.test(file) && !file.startsWith('dist/reports/html/page/'))
   expectNone(
     'sources that were not built',
     sources.filter((file) => !built.includes(`dist/${file.replace(/\.ts$/, '.js')}`)),

@@ -1,6 +1,6 @@
 /** `npm run bench:estimates`: how often the range of states that progress shows has the final number in it, for the larger instances of all models. */
 import { explore } from '../checker/index.ts'
-import { sampling } from '../checker/search/random-paths.ts'
+import { sampling } from '../checker/strategies/knuth-estimator.ts'
 import { clock } from '../core/clock.ts'
 import { models } from '../models/index.ts'
 import { print } from './table.ts'

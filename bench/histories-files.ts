@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { resourceUsage } from 'node:process'
 import { judge, operationsOf, specs } from 'counterpoint/properties'
 import { readHistoryFile } from 'counterpoint/traces'
-import { modelOf, type PublishedHistory, published, publishedFolder, readingOf } from '../traces/histories/testing/published.ts'
+import { modelOf, type PublishedHistory, published, publishedFolder, readingOf } from '../histories/testing/published.ts'
 
 export interface FileFigures {
   readonly file: string

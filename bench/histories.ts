@@ -1,5 +1,5 @@
 /** The section of the benchmark on recorded histories: the published ones, and generated ones of growing size. */
-import { published } from '../traces/histories/testing/published.ts'
+import { published } from '../histories/testing/published.ts'
 import { child } from './child.ts'
 import type { FamilyFigures, FileFigures } from './histories-files.ts'
 import type { GeneratedFigures, HistoryMode } from './histories-generated.ts'

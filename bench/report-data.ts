@@ -14,7 +14,7 @@ import {
   verifyFile,
   verifyTransactionsFile,
   writeHistory,
-} from '../traces/index.ts'
+} from '../api/traces.ts'
 import { child } from './child.ts'
 import { historyEvents, historyWorkloads } from './history-workloads.ts'
 

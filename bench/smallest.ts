@@ -7,7 +7,7 @@ import { resolve } from 'node:path'
 import type { Model } from '../checker/index.ts'
 import { models } from '../models/index.ts'
 import { type Change, type Smaller, smallerConstants } from '../models/testing/smaller-constants.ts'
-import { writeFileAtomically } from '../traces/index.ts'
+import { writeFileAtomically } from '../api/traces.ts'
 
 /** Of each search for a bug. */
 const limits = { maxStates: 20_000_000, timeMs: 600_000 }

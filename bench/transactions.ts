@@ -2,7 +2,7 @@
 import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { publishedFolder } from '../traces/histories/testing/published.ts'
+import { publishedFolder } from '../histories/testing/published.ts'
 import { child } from './child.ts'
 import { median, slope } from './statistics.ts'
 import type { Times } from './stopwatch.ts'

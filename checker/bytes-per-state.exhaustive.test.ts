@@ -1,6 +1,6 @@
 /** What a large search takes of the memory. */
 import { expect, it, vi } from 'vitest'
-import { CompiledStates } from './engine/compiled/compiled-states.ts'
+import { CompiledStates } from './wasm/compiled-states.ts'
 import { cells, check, defineModel, ids } from './index.ts'
 
 it.each([

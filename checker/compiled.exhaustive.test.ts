@@ -12,22 +12,22 @@ import { afterEach, describe, expect, it, vi } from 'vitest'
 import { isUserError } from '../core/errors.ts'
 import { effort, isThorough } from '../core/testing/effort.ts'
 import { check } from './check.ts'
-import { CompiledStates } from './engine/compiled/compiled-states.ts'
-import { KeptStates } from './engine/compiled/kept-states.ts'
-import { compileSearch, sourceDigest } from './engine/compiled/testing/compile.ts'
-import { tuning } from './engine/compiled/tuning.ts'
-import { dividing } from './engine/groups.ts'
-import { Judge } from './engine/judge.ts'
-import { parting } from './engine/lookup.ts'
+import { CompiledStates } from './wasm/compiled-states.ts'
+import { KeptStates } from './wasm/external-set.ts'
+import { compileSearch, sourceDigest } from './wasm/build/compile.ts'
+import { tuning } from './wasm/tuning.ts'
+import { dividing } from './memo/read-groups.ts'
+import { Judge } from './engine/state-properties.ts'
+import { parting } from './memo/lookup.ts'
 import { Machine } from './engine/machine.ts'
-import { representing } from './engine/representatives.ts'
+import { representing } from './memo/representatives.ts'
 import { Space } from './engine/space.ts'
 import { type CheckResult, cell, cells, defineModel, ids } from './index.ts'
 import type { Model } from './language/model.ts'
 import { program } from './language/program.ts'
-import { bfs } from './search/bfs.ts'
+import { bfs } from './strategies/bfs.ts'
 import { Findings } from './search/findings.ts'
-import { limits } from './search/limits.ts'
+import { limits } from './strategies/limits.ts'
 import { byIndex, KeptSearch } from './testing/kept-search.ts'
 import { randomModel } from './testing/random-model.ts'
 import { setForFile } from './testing/settings.ts'
@@ -440,7 +440,7 @@ function explored(model: Model, set: Setting, maxStates: number): Explored {
 }
 
 it('the module is of the source as it is, and with more effort, what that compiles to', () => {
-  const written = readFileSync(new URL('engine/compiled/bytes.ts', import.meta.url), 'utf8')
+  const written = readFileSync(new URL('wasm/bytes.ts', import.meta.url), 'utf8')
   expect(written).toContain(sourceDigest())
   if (isThorough) expect(written).toBe(compileSearch())
 })

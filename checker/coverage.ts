@@ -1,6 +1,6 @@
 /** Which claims a check result supports, and warnings about those that it seems to support but does not. */
 import { deadlockProperty } from './language/program.ts'
-import type { CheckResult } from './result.ts'
+import type { CheckResult } from './search/result.ts'
 
 /**
  * The always-true property of a TLA+ specification whose configuration names no properties. It stands for the ASSUMEs, which are

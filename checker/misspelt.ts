@@ -2,7 +2,7 @@
 import type { Json } from '../core/json.ts'
 import { nearest } from '../core/names.ts'
 import type { Machine } from './engine/machine.ts'
-import { isField } from './engine/tracking.ts'
+import { isField } from './memo/tracking.ts'
 
 /** Asked for, had by nothing in the model, and spelt nearly like a field that was there; each in words. */
 export function misspelt(machine: Machine): string[] {

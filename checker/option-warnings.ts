@@ -1,11 +1,11 @@
 /** The rules for options that are accepted but have no effect. Each such option gets a warning. */
 import { counted } from '../core/text/quantities.ts'
-import type { CheckOptions } from './check-options.ts'
+import type { CheckOptions } from './strategies/check-options.ts'
 import type { Program } from './language/program.ts'
 import { livenessKinds } from './language/properties.ts'
-import type { CheckResult } from './result.ts'
-import { canShareWalks } from './search/walk-shares.ts'
-import { blocks } from './search/walks.ts'
+import type { CheckResult } from './search/result.ts'
+import { canShareWalks } from './strategies/walk-batches.ts'
+import { blocks } from './strategies/walks.ts'
 
 /** Options as the user gave them. Defaults that a caller fills in must be left out. */
 export type OptionUse = CheckUse | SweepUse | ValidateUse | AssignmentsUse

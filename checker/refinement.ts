@@ -11,8 +11,8 @@ import type { Model } from './language/model.ts'
 import { type Program, type ProgramOptions, program } from './language/program.ts'
 import type { Judgement } from './language/properties.ts'
 import type { FlatSlot } from './language/state.ts'
-import { checkOptionNames } from './options.ts'
-import { type Simulation, type State, simulation } from './simulation.ts'
+import { checkOptionNames } from './language/options.ts'
+import { type Simulation, type State, simulation } from './interpreter/simulation.ts'
 
 /** For `on.step`. */
 export interface Refinement<V> {

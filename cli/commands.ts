@@ -1,5 +1,5 @@
 /** The commands, as the help lists them. What one does, and the options for it, are loaded only when the command line names it. */
-import type { Command } from './command.ts'
+import type { Command } from './commands/command.ts'
 
 interface CommandEntry {
   readonly name: string
@@ -15,7 +15,7 @@ export const commands: readonly CommandEntry[] = [
     name: 'check',
     about: 'Explore every state of a model, or many random paths, and report which properties hold.',
     argument: ['<model>', modelArgument],
-    load: async () => (await import('./check.ts')).defineCheck,
+    load: async () => (await import('./commands/check.ts')).defineCheck,
   },
   {
     name: 'compare',
@@ -24,49 +24,49 @@ export const commands: readonly CommandEntry[] = [
       '[system...]',
       'rows of the tables of the model stores, such as redis, cassandra and postgresql (default: its table systems)',
     ],
-    load: async () => (await import('./compare.ts')).defineCompare,
+    load: async () => (await import('./commands/compare.ts')).defineCompare,
   },
   {
     name: 'explore',
     about: 'Step through a model in a browser: choose each step, and see which actions are disabled and why.',
     argument: ['<model>', modelArgument],
-    load: async () => (await import('./explore.ts')).defineExplore,
+    load: async () => (await import('./commands/explore.ts')).defineExplore,
   },
   {
     name: 'fuzz',
     about: 'Run random walks of a model on an implementation, and compare the outcome of every step with the model.',
     argument: ['<model>', modelArgument],
-    load: async () => (await import('./fuzz.ts')).defineFuzz,
+    load: async () => (await import('./commands/fuzz.ts')).defineFuzz,
   },
   {
     name: 'list',
     about: 'List the models by theme, or show the constants, known bugs, properties and tables of one.',
     argument: ['[model]', 'name or file of a model, or what it is about, such as "split brain"'],
-    load: async () => (await import('./list.ts')).defineList,
+    load: async () => (await import('./commands/list.ts')).defineList,
   },
   {
     name: 'maelstrom',
     about: 'Run Maelstrom nodes on a simulated network, and check what their clients saw.',
     argument: ['[argument...]', 'arguments for the program, after --'],
-    load: async () => (await import('./maelstrom.ts')).defineMaelstrom,
+    load: async () => (await import('./commands/maelstrom.ts')).defineMaelstrom,
   },
   {
     name: 'replay',
     about: 'Replay a trace in its model or on a real system, and report whether the violation occurs.',
     argument: ['<trace>', 'trace file, saved with --out'],
-    load: async () => (await import('./replay.ts')).defineReplay,
+    load: async () => (await import('./commands/replay.ts')).defineReplay,
   },
   {
     name: 'show',
     about: 'Draw a trace: one lane per node, the messages between them, and the changes of each step.',
     argument: ['<trace>', 'trace file, saved with --out'],
-    load: async () => (await import('./show.ts')).defineShow,
+    load: async () => (await import('./commands/show.ts')).defineShow,
   },
   {
     name: 'validate',
     about: 'Check whether a model allows the run that a log records, and if not, report the first impossible event.',
     argument: ['<log>', 'log file: one JSON event per line, optionally after a header'],
-    load: async () => (await import('./validate.ts')).defineValidate,
+    load: async () => (await import('./commands/validate.ts')).defineValidate,
   },
   {
     name: 'verify',
@@ -75,12 +75,12 @@ export const commands: readonly CommandEntry[] = [
       '<file...>',
       'histories: Jepsen EDN, JSON, JSONL and logs, Porcupine, LiMo, PolyLin, Plume, AWDIT or Counterpoint JSON, optionally gzipped',
     ],
-    load: async () => (await import('./verify/verify.ts')).defineVerify,
+    load: async () => (await import('./commands/verify/verify.ts')).defineVerify,
   },
   {
     name: 'worker',
     about: 'Take work from a queue that `check --queue` and `verify --queue` fill, on as many machines as you like.',
     argument: ['[model...]', 'names or files of the models to check, and files of your specifications; no others are used'],
-    load: async () => (await import('./worker.ts')).defineWorker,
+    load: async () => (await import('./commands/worker.ts')).defineWorker,
   },
 ]

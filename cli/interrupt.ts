@@ -1,6 +1,6 @@
 /** Lets Ctrl-C end long work in order. */
 import { clock, exitStatus, type Io } from './io.ts'
-import type { ProgressLine } from './progress.ts'
+import type { ProgressLine } from './output/progress.ts'
 
 // npx passes on the signal that the terminal has sent to everyone already: one key press, two signals.
 const echoMs = 300

@@ -4,6 +4,9 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
+/** The top-level folders of the package's source, which `dist/` mirrors. */
+export const sourceFolders: readonly string[] = ['core', 'io', 'checker', 'properties', 'models', 'tla', 'traces', 'histories', 'maelstrom', 'reports', 'api', 'cli']
+
 export function packageFolder(): string {
   let folder = dirname(fileURLToPath(import.meta.url))
   while (!existsSync(join(folder, 'package.json'))) folder = dirname(folder)
@@ -20,7 +23,7 @@ export function packageBuild(): string {
   if (import.meta.url.endsWith('.ts')) return `${packageVersion()} from sources`
   const folder = packageFolder()
   const hash = createHash('sha256')
-  for (const layer of ['core', 'checker', 'properties', 'models', 'traces', 'tla', 'cli']) {
+  for (const layer of sourceFolders) {
     const built = join(folder, 'dist', layer)
     // An earlier build may have left files of which there is no source any more.
     const sources = new Set(filesIn(join(folder, layer)))

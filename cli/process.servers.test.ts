@@ -329,7 +329,7 @@ fs.writeFileSync = (...given) => {
   process.kill(process.pid, '${signal}')
 }
 syncBuiltinESMExports()
-const { writeFileAtomically } = await import(${JSON.stringify(join(root, 'dist/traces/text/whole-file.js'))})
+const { writeFileAtomically } = await import(${JSON.stringify(join(root, 'dist/io/whole-file.js'))})
 writeFileAtomically('page.html', 'whole')
 setTimeout(() => console.log('went on'), 10_000)
 `,

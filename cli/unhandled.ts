@@ -3,14 +3,14 @@
  * The exit statuses that Node has for these would read as verdicts.
  */
 import { relative, sep } from 'node:path'
-import { framesOf } from '../checker/place.ts'
+import { framesOf } from '../checker/language/source-location.ts'
 import { isUserError, UserError } from '../core/errors.ts'
-import { blameAddressSpace } from './address-space.ts'
+import { blameAddressSpace } from './jobs/address-space.ts'
 import { exitStatus, type Io } from './io.ts'
-import { uncaught } from './load-failure.ts'
-import { packageFolder } from './package.ts'
+import { uncaught } from './loading/load-failure.ts'
+import { packageFolder, sourceFolders } from './package.ts'
 import { failed } from './run.ts'
-import { userFiles } from './user-files.ts'
+import { userFiles } from './loading/user-files.ts'
 
 /** @returns sets the exit status, once a command has returned it */
 export function guardExit(io: Io): (status: number) => void {
@@ -50,5 +50,5 @@ function attributed(error: unknown): unknown {
 function isOwn(path: string | undefined): boolean {
   if (path === undefined) return false
   const [first, second] = relative(packageFolder(), path).split(sep)
-  return ['core', 'checker', 'properties', 'models', 'traces', 'tla', 'cli'].includes((first === 'dist' ? second : first) ?? '')
+  return sourceFolders.includes((first === 'dist' ? second : first) ?? '')
 }

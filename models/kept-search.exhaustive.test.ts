@@ -1,6 +1,6 @@
 /** Searches that are ended in the middle and gone on with: with the compiled loop, limits, violations of several kinds and liveness. */
 import { describe, expect, it } from 'vitest'
-import { tuning } from '../checker/engine/compiled/tuning.ts'
+import { tuning } from '../checker/wasm/tuning.ts'
 import { type CheckOptions, check, type Model } from '../checker/index.ts'
 import { checkInParts, foundIn, KeptSearch } from '../checker/testing/kept-search.ts'
 import { setForFile } from '../checker/testing/settings.ts'

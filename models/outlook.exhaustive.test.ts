@@ -1,7 +1,7 @@
 /** What a search says of the states to come, held against every model of which the number of states is known. */
 import { expect, it, vi } from 'vitest'
 import { type CheckOptions, explore, type Model, type Progress } from '../checker/index.ts'
-import { sampling } from '../checker/search/random-paths.ts'
+import { sampling } from '../checker/strategies/knuth-estimator.ts'
 import { setForFile } from '../checker/testing/settings.ts'
 import { clock } from '../core/clock.ts'
 import { isThorough } from '../core/testing/effort.ts'

@@ -5,7 +5,7 @@
 import { describe, expect, it } from 'vitest'
 import { type CheckResult, check, type Instance, type Model, program } from '../checker/index.ts'
 import { isLiveness } from '../checker/language/properties.ts'
-import { statesSeen } from '../checker/result.ts'
+import { statesSeen } from '../checker/search/result.ts'
 import { models } from './index.ts'
 import { twoPhaseCommit } from './two-phase-commit/two-phase-commit.ts'
 

@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { runCli } from '../cli/testing/io.ts'
 import { models } from '../models/index.ts'
-import { recorder, transactionRecorder } from '../traces/index.ts'
+import { recorder, transactionRecorder } from '../api/traces.ts'
 import { type CommandRun, exportsOf, fieldsOf, namesOf, optionsOf, type Surface } from './surface.ts'
 
 const [version] = process.argv.slice(2)
@@ -37,7 +37,7 @@ const { exports: entries } = JSON.parse(readFileSync(join(root, 'package.json'),
 for (const entry of Object.keys(entries)) {
   if (entry.endsWith('.json')) continue
   const name = entry === '.' ? 'checker' : entry.slice(2)
-  const source = [join(root, name, 'index.ts'), join(root, 'traces', `${name}.ts`)].find((file) => existsSync(file))
+  const source = [join(root, name, 'index.ts'), join(root, 'api', `${name}.ts`)].find((file) => existsSync(file))
   if (source === undefined) throw new Error(`${entry}: its source is not found`)
   writeFileSync(join(folder, 'exports', `${name}.ts`), exportsOf(source, entry === '.' ? 'counterpoint' : `counterpoint/${name}`))
 }
@@ -126,7 +126,7 @@ const searches: Readonly<Record<string, readonly [command: string, limit?: strin
 const outside = mkdtempSync(join(tmpdir(), 'counterpoint-record-'))
 cpSync(join(folder, 'inputs'), join(outside, 'inputs'), { recursive: true })
 mkdirSync(join(outside, 'checkpoints'))
-const journal = pathToFileURL(join(root, 'dist/checker/search/journal.js'))
+const journal = pathToFileURL(join(root, 'dist/checker/strategies/checkpointer.js'))
 const node = ['--import', `data:text/javascript,import { saving } from '${journal}'; saving.everyMs = 0`, join(root, 'dist/cli/main.js')]
 const checkpoints = Object.entries(searches).map(([name, [command, limit]]) => {
   const directory = `checkpoints/${name}`

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { isUserError, UserError } from '../core/errors.ts'
-import { decodeText } from '../traces/text/text-file.ts'
+import { decodeText } from '../io/text-file.ts'
 import { parseModule } from './syntax/parser.ts'
 import type { Module, Unit } from './syntax/tree.ts'
 

@@ -20,7 +20,7 @@ import type { Module } from './syntax/tree.ts'
 import { itfOf } from './values/itf.ts'
 import { tlcOf } from './values/tlc.ts'
 import { type Operand, textOf } from './values/value.ts'
-import type { Way } from './ways.ts'
+import type { Way } from './subactions.ts'
 
 type Given = number | boolean | string
 

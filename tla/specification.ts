@@ -2,7 +2,7 @@
 import type { Likeness } from '../checker/language/model.ts'
 import { UserError } from '../core/errors.ts'
 import { Actions } from './semantics/actions.ts'
-import { treatsAlike } from './semantics/alike.ts'
+import { treatsAlike } from './semantics/static-symmetry.ts'
 import { type Alternative, alternativesOf } from './semantics/alternatives.ts'
 import { opened, openedInvariant } from './semantics/calls.ts'
 import { early, failure, type Go } from './semantics/code.ts'
@@ -17,7 +17,7 @@ import { permutedIn } from './semantics/symmetry.ts'
 import type { TlcConfiguration } from './syntax/configuration.ts'
 import type { Expression, Module, SourcePlace } from './syntax/tree.ts'
 import { LazySet, ListedSet, type ModelValue, type Operand, sequence, type TlaValue } from './values/value.ts'
-import { type Way, waysOf } from './ways.ts'
+import { type Way, waysOf } from './subactions.ts'
 
 type Promised = Extract<TemporalClaim, { kind: 'fair' | 'last' }>
 

@@ -1,7 +1,7 @@
 /** Which states a space keeps: those inside the boundary of the model, and those beyond it that violate a property which is also about them. */
-import { Judge } from './judge.ts'
+import { Judge } from './state-properties.ts'
 import type { Machine } from './machine.ts'
-import type { MemoizedFunction } from './memo.ts'
+import type { MemoizedFunction } from '../memo/memo.ts'
 
 export class Boundary {
   readonly #inside: MemoizedFunction<boolean>

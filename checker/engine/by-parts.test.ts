@@ -5,8 +5,8 @@ import { defineModel } from '../define-model.ts'
 import type { Model } from '../language/model.ts'
 import { cells, ids } from '../language/slots.ts'
 import { setForFile } from '../testing/settings.ts'
-import { parting } from './lookup.ts'
-import { representing } from './representatives.ts'
+import { parting } from '../memo/lookup.ts'
+import { representing } from '../memo/representatives.ts'
 
 setForFile(parting, { leaves: 1 })
 setForFile(representing, { from: 2, foundByParts: 0, partsPerRead: Infinity })

@@ -7,8 +7,8 @@ import type { ActionInstance, ActionTable, Runtime } from './action-table.ts'
 import type { SuccessorEntry } from './lists.ts'
 import { changeDependsOn } from './operations.ts'
 import { StepChecks } from './step-checks.ts'
-import type { Recorded } from './tracking.ts'
-import { WholeSteps } from './whole-steps.ts'
+import type { Recorded } from '../memo/tracking.ts'
+import { WholeSteps } from './action-properties.ts'
 
 /** What an instance does in a state. */
 export interface Enabled {

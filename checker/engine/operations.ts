@@ -1,9 +1,9 @@
 /** What operations on slots do to the parts of them, as far as it can be told from their arguments. It errs towards "may change it". */
 import type { Json } from '../../core/json.ts'
 import { type AccumulatorKind, bagKind, fifoKind } from '../language/collections.ts'
-import type { DraftChange } from './drafts.ts'
-import type { ReadPart } from './projections.ts'
-import { patchOperation } from './tracking.ts'
+import type { DraftChange } from '../memo/drafts.ts'
+import type { ReadPart } from '../memo/projections.ts'
+import { patchOperation } from '../memo/tracking.ts'
 
 /** An operation on a slot, with its argument. */
 export interface EngineOperation {

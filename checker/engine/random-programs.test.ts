@@ -15,7 +15,7 @@ import { defineModel } from '../define-model.ts'
 import type { Model } from '../language/model.ts'
 import { program } from '../language/program.ts'
 import { anyOf, cell, cells, ids } from '../language/slots.ts'
-import { simulation } from '../simulation.ts'
+import { simulation } from '../interpreter/simulation.ts'
 
 const seed = Number(process.env['FUZZ_SEED'] ?? 2026)
 const numRuns = effort(60)

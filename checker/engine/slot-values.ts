@@ -5,16 +5,16 @@
 import { invariant } from '../../core/invariant.ts'
 import type { Json, Reveal } from '../../core/json.ts'
 import { PairMap } from '../../core/pair-map.ts'
-import { blame } from '../blame.ts'
+import { blame } from '../language/blame.ts'
 import { type AccumulatorKind, isCollection } from '../language/collections.ts'
 import type { StateShape } from '../language/state.ts'
-import type { DraftChange } from './drafts.ts'
-import { CollectionInterner, PlainInterner, TermInterner } from './interner.ts'
+import type { DraftChange } from '../memo/drafts.ts'
+import { CollectionInterner, PlainInterner, TermInterner } from '../memo/interner.ts'
 import { affects, changesOf, type EngineOperation } from './operations.ts'
-import { TermPatch } from './patches.ts'
-import type { Query } from './projections.ts'
-import { TermTable } from './terms.ts'
-import { patchOperation, type TrackedValues } from './tracking.ts'
+import { TermPatch } from '../memo/patches.ts'
+import type { Query } from '../memo/projections.ts'
+import { TermTable } from '../memo/terms.ts'
+import { patchOperation, type TrackedValues } from '../memo/tracking.ts'
 
 interface KnownOperation extends EngineOperation {
   readonly family: number

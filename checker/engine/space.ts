@@ -4,10 +4,10 @@
  */
 import { extended } from '../../core/growing-array.ts'
 import { Boundary } from './boundary.ts'
-import { StateLayout } from './layout.ts'
+import { StateLayout } from '../store/layout.ts'
 import { entryHead } from './lists.ts'
 import type { Machine } from './machine.ts'
-import { type States, StateTable } from './state-table.ts'
+import { type States, StateTable } from '../store/tree-compressed-set.ts'
 import type { ListPart } from './successors.ts'
 
 /** A successor that the boundary cuts off. */

@@ -6,11 +6,11 @@ import { invariant } from '../../core/invariant.ts'
 import { PairMap } from '../../core/pair-map.ts'
 import type { Program } from '../language/program.ts'
 import { type Judgement, requireJudgement, type StepProperty, wrongText } from '../language/properties.ts'
-import { type MemoContext, MemoizedFunction, MemoPolicy } from './memo.ts'
-import { Probes } from './projections.ts'
+import { type MemoContext, MemoizedFunction, MemoPolicy } from '../memo/memo.ts'
+import { Probes } from '../memo/projections.ts'
 import type { SlotValues } from './slot-values.ts'
-import { type TrackedValues, Tracker } from './tracking.ts'
-import { Trie } from './trie.ts'
+import { type TrackedValues, Tracker } from '../memo/tracking.ts'
+import { Trie } from '../memo/trie.ts'
 
 export interface StepFailure {
   readonly property: string

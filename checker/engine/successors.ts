@@ -6,13 +6,13 @@
  */
 import type { ActionTable, Runtime, Source } from './action-table.ts'
 import { type Enabled, Entries } from './entries.ts'
-import { grouped, groupedAlike, togetherness } from './groups.ts'
-import { IdleParts } from './idle-parts.ts'
+import { grouped, groupedAlike, togetherness } from '../memo/read-groups.ts'
+import { IdleParts } from './disabled-groups.ts'
 import { Independence } from './independence.ts'
 import { SuccessorLists } from './lists.ts'
-import type { Lookup } from './lookup.ts'
-import { MemoPolicy } from './memo.ts'
-import { Trie, wholeSlots } from './trie.ts'
+import type { Lookup } from '../memo/lookup.ts'
+import { MemoPolicy } from '../memo/memo.ts'
+import { Trie, wholeSlots } from '../memo/trie.ts'
 
 /**
  * Neighbours in the model's order whose successors are found together. Members of one process depend on little more than its own slots, and

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { check } from '../check.ts'
 import { defineModel } from '../define-model.ts'
-import { simulation } from '../simulation.ts'
+import { simulation } from '../interpreter/simulation.ts'
 import type { Model } from './model.ts'
 import { network } from './network.ts'
 import { program } from './program.ts'

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { check } from '../check.ts'
 import { defineModel } from '../define-model.ts'
-import type { CheckResult } from '../result.ts'
+import type { CheckResult } from '../search/result.ts'
 import type { Model } from './model.ts'
 import { type NetworkOptions, network } from './network.ts'
 import { cell, fifo, ids } from './slots.ts'

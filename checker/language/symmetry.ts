@@ -283,3 +283,8 @@ class Annotation {
     )
   }
 }
+
+/** Returns the ID of a process after the processes `one` and `other` have been swapped. */
+export function transpose({ one, other }: { readonly one: number; readonly other: number }, id: number): number {
+  return id === one ? other : id === other ? one : id
+}

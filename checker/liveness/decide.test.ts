@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest'
 import { LimitReached } from '../../core/budget.ts'
 import { finish } from '../../core/in-slices.ts'
-import { Judge } from '../engine/judge.ts'
+import { Judge } from '../engine/state-properties.ts'
 import { Machine } from '../engine/machine.ts'
 import { Space } from '../engine/space.ts'
 import { type CheckOptions, type CheckResult, cell, cells, check, choose, defineModel, ids, type Model, network } from '../index.ts'
 import { program } from '../language/program.ts'
-import { bfs } from '../search/bfs.ts'
+import { bfs } from '../strategies/bfs.ts'
 import { Findings } from '../search/findings.ts'
-import { limits } from '../search/limits.ts'
+import { limits } from '../strategies/limits.ts'
 import { decideLiveness, type Liveness } from './decide.ts'
 
 /** A server that answers a client, which may ask again; and two ways in which the answer may be put off. */

@@ -13,9 +13,9 @@
  * the space outside is one more state in which an execution may stop and that satisfies nothing.
  */
 import { isOutOfMemory } from '../../core/budget.ts'
-import type { MemoizedFunction } from '../engine/memo.ts'
+import type { MemoizedFunction } from '../memo/memo.ts'
 import { isLiveness, type LivenessKind, type LivenessProperty, requireJudgement, type StepProperty } from '../language/properties.ts'
-import type { Limit, Progress } from '../result.ts'
+import type { Limit, Progress } from '../search/result.ts'
 import type { Exploration, Search } from '../search/search.ts'
 import { fairComponents } from './fair-components.ts'
 import { buildGraph, graphBytes, type StateGraph, type StepTest, without } from './graph.ts'

@@ -1,8 +1,8 @@
 /** What a search has found: violations and witnesses, each with enough to rebuild its trace. */
-import type { StateFinding } from '../engine/judge.ts'
+import type { StateFinding } from '../engine/state-properties.ts'
 import type { Space } from '../engine/space.ts'
 import { deadlockProperty } from '../language/program.ts'
-import type { PropertyKind, Trace } from '../trace.ts'
+import type { PropertyKind, Trace } from '../language/trace.ts'
 
 /** A path as instances from an initial state, or the state at its end for a search that keeps parents. */
 export interface PathEnd {

@@ -2,7 +2,7 @@
 import { invariant } from '../../core/invariant.ts'
 import type { Json } from '../../core/json.ts'
 import { outside } from '../engine/space.ts'
-import type { Strategy, Trace, TraceStep } from '../trace.ts'
+import type { Strategy, Trace, TraceStep } from '../language/trace.ts'
 import type { Found, PathEnd } from './findings.ts'
 import type { PerState, Search } from './search.ts'
 

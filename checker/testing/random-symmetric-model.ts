@@ -5,7 +5,7 @@
 import fc from 'fast-check'
 import { canonicalKey, type Json } from '../../core/json.ts'
 import type { Program } from '../language/program.ts'
-import type { State } from '../simulation.ts'
+import type { State } from '../interpreter/simulation.ts'
 import { type Code, code, oneOf, text } from './random-code.ts'
 import { compile, type RandomModel } from './random-model.ts'
 

@@ -1,8 +1,8 @@
 /** Replays a trace in the plain simulation, which shares nothing with the engine that found it. */
 import { canonicalKey } from '../../core/json.ts'
 import type { Program } from '../language/program.ts'
-import { type Finding, type Simulation, type State, simulation } from '../simulation.ts'
-import type { Trace } from '../trace.ts'
+import { type Finding, type Simulation, type State, simulation } from '../interpreter/simulation.ts'
+import type { Trace } from '../language/trace.ts'
 
 export interface Replayed {
   readonly states: readonly State[]

@@ -4,7 +4,7 @@ import type { Action } from '../language/actions.ts'
 import type { Model } from '../language/model.ts'
 import type { ProgramOptions } from '../language/program.ts'
 import { isLiveness, propertyBuilder, type StateProperty } from '../language/properties.ts'
-import type { CheckResult } from '../result.ts'
+import type { CheckResult } from '../search/result.ts'
 
 /** The whole space, as if the model claimed nothing: violations neither end the search nor fill the memory. */
 export function countSpace(model: Model, options: ProgramOptions): CheckResult {

@@ -5,7 +5,7 @@ import { z } from 'zod'
 import { type Checkpoint, semanticsVersion } from '../../checker/search/checkpoint.ts'
 import { thrownText } from '../../core/errors.ts'
 import type { Json } from '../../core/json.ts'
-import { writeFileAtomically } from '../../traces/text/whole-file.ts'
+import { writeFileAtomically } from '../../io/whole-file.ts'
 import { packageVersion } from '../package.ts'
 import type { SearchIdentity } from './identity.ts'
 

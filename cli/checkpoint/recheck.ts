@@ -7,7 +7,7 @@ import type { Model } from '../../checker/index.ts'
 import type { Checkpoint } from '../../checker/search/checkpoint.ts'
 import { pick } from '../../core/collections.ts'
 import { counted, plural } from '../../core/text/quantities.ts'
-import type { CheckRequest } from '../reproduce.ts'
+import type { CheckRequest } from '../output/reproduce.ts'
 
 const maxStates = 20_000
 const timeMs = 2000

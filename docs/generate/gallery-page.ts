@@ -1,5 +1,5 @@
 /** docs/gallery.md: pictures of real runs, each with the commands that make it. */
-import { quoted } from '../../cli/reproduce.ts'
+import { quoted } from '../../cli/output/reproduce.ts'
 
 /** Beside the page. */
 export const galleryFolder = 'gallery'

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { runCli } from '../../cli/testing/io.ts'
-import type { TableDocument } from '../../traces/html/document.ts'
-import { type ReportDocument, targetNamed } from '../../traces/index.ts'
+import type { TableDocument } from '../../reports/html/document.ts'
+import { type ReportDocument, targetNamed } from '../../api/traces.ts'
 import { galleryFolder, galleryPage, type Picture, pictures, width } from './gallery-page.ts'
 
 const docs = resolve(import.meta.dirname, '..')

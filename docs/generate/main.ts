@@ -2,7 +2,7 @@
 import { mkdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { models } from '../../models/index.ts'
-import { writeFileAtomically } from '../../traces/index.ts'
+import { writeFileAtomically } from '../../api/traces.ts'
 import { exampleOf } from './example.ts'
 import { indexPage, modelPage, pageName, pagesFolder } from './page.ts'
 

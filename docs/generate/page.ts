@@ -4,7 +4,7 @@ import isEqual from 'lodash/isEqual.js'
 import sortBy from 'lodash/sortBy.js'
 import { describeConstants, type Instance, type Model, type PropertyKind, program, type Table } from '../../checker/index.ts'
 import { deadlockProperty, deadlockSentence } from '../../checker/language/program.ts'
-import { reproduceCommand } from '../../cli/reproduce.ts'
+import { reproduceCommand } from '../../cli/output/reproduce.ts'
 import { counted } from '../../core/text/quantities.ts'
 
 /** Where the pages are, beside the manual. */

@@ -2,7 +2,7 @@
 import { type Id, ids } from '../../checker/index.ts'
 import type { ReplicationBugs } from './bugs.ts'
 import { awaited, newClient, positionOf, programs, type SessionOperation, satisfies } from './clients.ts'
-import { isSessionPromise } from './promises.ts'
+import { isSessionPromise } from './guarantees.ts'
 import { currentPrimary, shown } from './server.ts'
 import { isReplicated } from './shipping.ts'
 import type { ReplicationConstants, ReplicationDraft, ReplicationState } from './state.ts'

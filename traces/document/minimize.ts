@@ -16,7 +16,7 @@ import {
   UserError,
   type Violation,
 } from '../../checker/index.ts'
-import { foundBy } from '../../checker/result.ts'
+import { foundBy } from '../../checker/search/result.ts'
 import { uniqBy } from '../../core/collections.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import { finish } from '../../core/in-slices.ts'

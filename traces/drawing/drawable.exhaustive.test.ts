@@ -7,7 +7,7 @@ import { traceItf } from '../document/itf.ts'
 import { traceMermaid } from '../document/mermaid.ts'
 import { readTrace } from '../document/read-trace.ts'
 import { findingText, type Replay, replay } from '../document/replay.ts'
-import { traceView } from '../html/trace-view.ts'
+import { traceView } from '../../reports/html/trace-view.ts'
 import { type Drawable, selfContained, storedDrawable } from './drawable.ts'
 import { showReplay } from './show.ts'
 

@@ -9,7 +9,7 @@ import { packed, printed, type Style, type StyledText, span, visible, wrap } fro
 import type { TraceDocument } from '../document/format.ts'
 import { type Replay, replay } from '../document/replay.ts'
 import { showRun } from '../replay/show-run.ts'
-import { answerOf } from './answer.ts'
+import { answerOf } from './headline.ts'
 import { type Drawable, drawable } from './drawable.ts'
 import { laneWords, type WordRun } from './lane-state.ts'
 import { Lanes, laneLines } from './lanes.ts'

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { transactions } from '../../models/index.ts'
 import { postgresPrograms, postgresRemedy, startPostgres } from '../replay/postgres/postgres-server.ts'
-import { ServerSandbox } from '../replay/servers/workplace.ts'
+import { ServerSandbox } from '../replay/servers/server-sandbox.ts'
 import { required } from '../replay/target.ts'
 import { targetNamed } from '../replay/targets.ts'
 import { repeats } from '../replay/testing/repeats.ts'

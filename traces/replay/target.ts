@@ -5,7 +5,7 @@ import type { OptionNames } from '../../core/history-options.ts'
 import type { Replay } from '../document/replay.ts'
 import type { Adapter } from './adapter.ts'
 import type { Scenario } from './scenario.ts'
-import { ServerSandbox } from './servers/workplace.ts'
+import { ServerSandbox } from './servers/server-sandbox.ts'
 
 export interface TargetOptions {
   /** One of the levels of the target; its default, unless told. */

@@ -6,7 +6,7 @@ import { z } from 'zod'
 import { type Json, UserError } from '../../checker/index.ts'
 import { thrownText } from '../../core/errors.ts'
 import { suggest } from '../../core/names.ts'
-import { plainText } from '../text/text-file.ts'
+import { plainText } from '../../io/text-file.ts'
 
 /** What was seen of one step of a real run. */
 export interface LogEvent {

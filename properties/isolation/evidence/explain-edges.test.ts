@@ -4,7 +4,7 @@ import { infer } from '../inference/infer.ts'
 import type { InferOptions } from '../inference/inference.ts'
 import { tableOf } from '../table/table-builder.ts'
 import { written } from '../testing/written-transactions.ts'
-import { Cast } from './explain-cast.ts'
+import { Cast } from './transaction-labels.ts'
 import { type Reason, reasonOf } from './explain-edges.ts'
 
 describe('a wr edge', () => {

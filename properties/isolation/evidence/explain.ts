@@ -5,7 +5,7 @@
 import type { Anomaly, CycleStep } from '../anomaly.ts'
 import type { Facts } from '../facts.ts'
 import { accountOf } from './explain-anomalies.ts'
-import { Cast } from './explain-cast.ts'
+import { Cast } from './transaction-labels.ts'
 import { cycleSentences, type ReasonedEdge, reasonedEdges } from './explain-cycle.ts'
 import { effectSentences } from './explain-effects.ts'
 import type { Scene } from './explain-orders.ts'

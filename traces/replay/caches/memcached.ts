@@ -1,7 +1,7 @@
 /** A private memcached, and a connection that speaks its meta commands. */
 import { connect, type Socket } from 'node:net'
-import { findProgram, unprivileged } from '../servers/programs.ts'
-import type { DatabaseServer, ServerSandbox } from '../servers/workplace.ts'
+import { findProgram, unprivileged } from '../../../io/programs.ts'
+import type { DatabaseServer, ServerSandbox } from '../servers/server-sandbox.ts'
 
 export const memcachedRemedy = "install Debian's package memcached"
 

@@ -8,7 +8,7 @@ import { lateHolders, localReads, staleReads, traceOf } from '../registers/testi
 import { cutOff, isElected, lostWrite, reads, returns, scenario, waits, writes } from '../registers/testing/plain-scenario.ts'
 import { type RealRun, replayOn } from '../replayer.ts'
 import type { Scenario } from '../scenario.ts'
-import { ServerSandbox } from '../servers/workplace.ts'
+import { ServerSandbox } from '../servers/server-sandbox.ts'
 import { repeats } from '../testing/repeats.ts'
 import type { EtcdClient } from './etcd-client.ts'
 import { EtcdCluster, etcdProgram, etcdRemedy } from './etcd-cluster.ts'

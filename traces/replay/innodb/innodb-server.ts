@@ -2,9 +2,9 @@
 import { existsSync, realpathSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { Connection, ConnectionOptions } from 'mysql2/promise'
-import { findProgram, unprivileged } from '../servers/programs.ts'
+import { findProgram, unprivileged } from '../../../io/programs.ts'
 import { privateTimeoutMs, ResponseTimeoutError } from '../servers/timeout.ts'
-import type { DatabaseServer, ServerSandbox } from '../servers/workplace.ts'
+import type { DatabaseServer, ServerSandbox } from '../servers/server-sandbox.ts'
 
 export interface InnodbPrograms {
   readonly server: string

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { replayOn } from '../replayer.ts'
 import { addedRemedy } from '../servers/testing/added-servers.ts'
-import { ServerSandbox } from '../servers/workplace.ts'
+import { ServerSandbox } from '../servers/server-sandbox.ts'
 import { targetNamed } from '../targets.ts'
 import { replayOnUrl, transactionTraces } from '../testing/user-servers.ts'
 import { testedMysql } from '../transactions/testing/databases.ts'

@@ -7,7 +7,7 @@ import { type LongForkOptions, longForkScenario } from '../replication/testing/l
 import { traceNamed } from '../replication/testing/traces.ts'
 import type { Scenario } from '../scenario.ts'
 import { addedRemedy, newerPostgres } from '../servers/testing/added-servers.ts'
-import { ServerSandbox } from '../servers/workplace.ts'
+import { ServerSandbox } from '../servers/server-sandbox.ts'
 import { repeats } from '../testing/repeats.ts'
 import { PostgresReplication } from './postgres-replication.ts'
 import { postgresReplicationLevels, postgresReplicationTarget as target } from './postgres-replication-target.ts'

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { StepResult } from '../adapter.ts'
-import { type DatabaseServer, ServerSandbox } from '../servers/workplace.ts'
+import { type DatabaseServer, ServerSandbox } from '../servers/server-sandbox.ts'
 import type { SqlSessions } from '../sql/sql-sessions.ts'
 import { connectTo, postgresPrograms, postgresRemedy, startPostgres } from './postgres-server.ts'
 import { PostgresSessions } from './postgres-sessions.ts'

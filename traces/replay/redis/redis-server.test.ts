@@ -1,6 +1,6 @@
 /** Private Redis servers, and what commands come to. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { ServerSandbox } from '../servers/workplace.ts'
+import { ServerSandbox } from '../servers/server-sandbox.ts'
 import { RedisConnection, RedisServer, redisProgram, redisRemedy } from './redis-server.ts'
 
 const program = redisProgram()

@@ -3,8 +3,8 @@ import { randomBytes } from 'node:crypto'
 import { realpathSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { Json } from '../../../checker/index.ts'
-import { findProgram } from '../servers/programs.ts'
-import type { ServerSandbox } from '../servers/workplace.ts'
+import { findProgram } from '../../../io/programs.ts'
+import type { ServerSandbox } from '../servers/server-sandbox.ts'
 
 export const couchdbRemedy = "put CouchDB's program, couchdb, into the PATH, such as that of conda-forge's package couchdb"
 

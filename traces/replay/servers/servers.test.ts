@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { Link } from './link.ts'
-import { ServerError, ServerSandbox } from './workplace.ts'
+import { ServerError, ServerSandbox } from './server-sandbox.ts'
 
 const closing: (() => Promise<unknown>)[] = []
 afterEach(async () => {
@@ -92,7 +92,7 @@ describe('a workplace', () => {
   it('is cleared when its process is killed', async () => {
     const place = workplace()
     const script = join(place.folder, 'run.mts')
-    const module = join(import.meta.dirname, 'workplace.ts')
+    const module = join(import.meta.dirname, 'server-sandbox.ts')
     writeFileSync(
       script,
       `import { ServerSandbox } from ${JSON.stringify(module)}

@@ -9,7 +9,7 @@ import { actorsOf, lateHolders, staleReads, traceOf } from '../registers/testing
 import { reads, scenario, waits, writes } from '../registers/testing/plain-scenario.ts'
 import { type RealRun, replayOn } from '../replayer.ts'
 import type { Scenario } from '../scenario.ts'
-import { ServerSandbox } from '../servers/workplace.ts'
+import { ServerSandbox } from '../servers/server-sandbox.ts'
 import { repeats } from '../testing/repeats.ts'
 import { ZookeeperConnection } from './zookeeper-connection.ts'
 import { ZookeeperEnsemble, zookeeperPrograms, zookeeperRemedy } from './zookeeper-ensemble.ts'

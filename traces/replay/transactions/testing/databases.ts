@@ -20,7 +20,7 @@ import {
 } from '../../postgres/postgres-server.ts'
 import { addedProgram, addedRemedy, newerPostgres } from '../../servers/testing/added-servers.ts'
 import { privateTimeoutMs } from '../../servers/timeout.ts'
-import { ServerSandbox } from '../../servers/workplace.ts'
+import { ServerSandbox } from '../../servers/server-sandbox.ts'
 import type { SqlPlace } from '../../sql/sql-place.ts'
 
 export interface TestDatabase {

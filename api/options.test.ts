@@ -1,0 +1,68 @@
+/** Whoever writes JavaScript has no compiler to notice a misspelt option, which would mean nothing, and the verdict would be trusted. */
+import { describe, expect, it } from 'vitest'
+import { parseAst } from 'vitest/node'
+import * as checker from '../checker/index.ts'
+import * as properties from '../properties/index.ts'
+import * as fastCheck from './fast-check.ts'
+import * as traces from './traces.ts'
+import './vitest.ts'
+import { election } from '../traces/testing/models.ts'
+
+type Called = (...args: readonly unknown[]) => unknown
+
+interface Parameter {
+  readonly type: string
+  readonly name?: string
+  readonly left?: Parameter
+}
+
+const taking = Object.entries({ ...checker, ...properties, ...traces, ...fastCheck }).flatMap(([name, exported]) => {
+  if (typeof exported !== 'function') return []
+  const at = parametersOf(exported).findIndex((parameter) => /^(options|definition|shape|reading|kind)$/.test(parameter))
+  return at < 0 ? [] : [[name, exported as Called, at] as const]
+})
+
+describe('an option that does not exist', () => {
+  it.each(taking)('is refused by %s', async (_, exported, at) => {
+    const given = [...Array.from({ length: at }, () => ({})), { nonsense: true }]
+    const call = async (): Promise<unknown> => {
+      const result = isClass(exported) ? Reflect.construct(exported, given) : Reflect.apply(exported, {}, given)
+      // Of a generator, nothing runs before it is asked.
+      return (result as Partial<Iterator<unknown>> | undefined)?.next?.() ?? result
+    }
+    await expect(call).rejects.toThrow('unknown option "nonsense"')
+  })
+
+  it('is looked for wherever there are options', () => {
+    expect(taking.map(([name]) => name)).toEqual(expect.arrayContaining(['check', 'verify', 'defineSpec', 'LinearizabilityStream', 'fuzz']))
+  })
+
+  it('is refused by matchers, with the nearest one', () => {
+    const given = (options: object) => options as never
+    const history: readonly properties.HistoryEvent<properties.Value>[] = []
+    for (const [name, call] of Object.entries({
+      maxStates: () => expect(election).toHold(given({ maxState: 5 })),
+      constants: () => expect(election).toBreak('p', given({ constant: {} })),
+      hidden: () => expect([]).toBeExplainedBy(election, given({ hiden: ['drop'] })),
+      total: () => expect(history).toKeepInvariant('bank', given({ totl: 5 })),
+      initial: () => expect(history).toBeLinearizable(properties.register, given({ inital: 0 })),
+    }))
+      expect(call).toThrow(new RegExp(`unknown option ".+"; did you mean "${name}"\\?$`))
+  })
+})
+
+function isClass(exported: Called): boolean {
+  return String(exported).startsWith('class')
+}
+
+function parametersOf(exported: unknown): string[] {
+  const [statement] = parseAst(`(${exported})`).body as unknown as readonly { readonly expression: Expression }[]
+  const { expression } = statement as { readonly expression: Expression }
+  const maker = Array.isArray(expression.body) ? undefined : expression.body.body.find(({ kind }) => kind === 'constructor')?.value
+  return (expression.params ?? maker?.params ?? []).map(({ name, left }) => name ?? left?.name ?? '')
+}
+
+interface Expression {
+  readonly params?: readonly Parameter[]
+  readonly body: { readonly body: readonly { readonly kind?: string; readonly value?: Expression }[] }
+}

@@ -1,0 +1,122 @@
+/**
+ * Properties of steps over the state as a whole. To such a check, the states before and after are one state of twice as many slots, so it runs
+ * once for all steps that agree on what it looks at.
+ */
+import { invariant } from '../../core/invariant.ts'
+import { sameJson } from '../../core/json.ts'
+import type { Program } from '../language/program.ts'
+import { type Judgement, requireJudgement, type StepProperty, wrongText } from '../language/properties.ts'
+import type { SlotAccess } from '../language/slots.ts'
+import { type MemoContext, MemoizedFunction, MemoPolicy } from '../memo/memo.ts'
+import { Probes } from '../memo/projections.ts'
+import type { SlotValues } from './slot-values.ts'
+import type { StepFailure } from './step-checks.ts'
+import { type TrackedValues, Tracker } from '../memo/tracking.ts'
+import { Trie } from '../memo/trie.ts'
+
+interface WholeStepCheck {
+  readonly property: string
+  readonly sentence: string
+  readonly judgement: MemoizedFunction<Judgement>
+}
+
+export class WholeSteps {
+  readonly #checks: readonly WholeStepCheck[]
+  readonly #probes: Probes
+  readonly #slots: number
+  readonly #pair: Int32Array
+  /** By probe, whether it compares the same place before and after. */
+  readonly #comparesTwins: boolean[] = []
+  readonly #judging: (what: string, check: StepProperty['check']) => MemoizedFunction<Judgement>
+
+  constructor(program: Program, memo: MemoContext, values: SlotValues) {
+    const { slots } = program.shape
+    const count = slots.length
+    this.#slots = count
+    this.#pair = new Int32Array(2 * count)
+    const impossible = (): never => invariant(false, 'a check of steps changes nothing') as never
+    const seen: TrackedValues = {
+      terms: values.terms,
+      nameOf: (slot) => `${values.nameOf(slot % count)} ${slot < count ? 'before' : 'after'} the step`,
+      valueOf: (slot, id) => values.valueOf(slot % count, id),
+      intern: impossible,
+      operation: impossible,
+      apply: impossible,
+      changed: impossible,
+      affects: impossible,
+      argument: (value) => values.argument(value),
+      answer: (slot, query, argument, value) => values.answer(slot % count, query, argument, value),
+    }
+    this.#probes = new Probes({
+      slots: 2 * count,
+      domainOf: (slot) => values.familyOf[slot % count] as number,
+      termOf: (slot, id) => values.termOf(slot % count, id),
+      sameBefore: (slot, value, part) => values.sameBefore(slot % count, value, part),
+      ...seen,
+    })
+    const tracker = new Tracker(seen, this.#probes, memo.tracker.missing, count)
+    const own: MemoContext = { ...memo, trie: new Trie(), front: new Trie(), probes: this.#probes, tracker, runs: 0 }
+    const later = shifted(tracker, count)
+    this.#judging = (what, check) => {
+      const run = (): Judgement => {
+        memo.runs++
+        return requireJudgement(check(...program.shape.buildStep(tracker, later, tracker.isUnchanged)), 'step')
+      }
+      return new MemoizedFunction(own, new MemoPolicy(true), `${what} of model ${program.model.name}`, run, Object.is)
+    }
+    this.#checks = [...program.properties].flatMap(([property, definition]) => {
+      if (definition.kind !== 'step' || definition.slot !== null) return []
+      return [{ property, sentence: definition.sentence, judgement: this.#judging(`property ${property}`, definition.check) }]
+    })
+  }
+
+  /** Whether something is true of a step; errors name `what`. */
+  test(what: string, check: StepProperty['check']): (before: Int32Array, after: Int32Array) => boolean {
+    const judgement = this.#judging(what, (before, after) => requireJudgement(check(before, after), 'eventually'))
+    return (before, after) => {
+      this.#pair.set(before)
+      this.#pair.set(after, this.#slots)
+      return judgement.ask(this.#pair) === true
+    }
+  }
+
+  get areAsked(): boolean {
+    return this.#checks.length > 0
+  }
+
+  /**
+   * What a step violates.
+   * @param changes what slots hold after it that held something else before
+   * @param reads gets the slots that the answer depends on
+   */
+  judge(before: Int32Array, changes: readonly (readonly [slot: number, value: number])[], reads: number[]): StepFailure[] {
+    this.#pair.set(before)
+    this.#pair.set(before, this.#slots)
+    for (const [slot, value] of changes) this.#pair[this.#slots + slot] = value
+    const seen: number[] = []
+    const failed = this.#checks.flatMap(({ property, sentence, judgement }) => {
+      const result = judgement.call(this.#pair, seen)
+      return result === true ? [] : [{ property, message: wrongText(result, sentence) }]
+    })
+    for (const slot of this.#probes.slotsOf(seen.filter((probe) => !this.#isAlwaysEqual(probe)))) reads.push(slot % this.#slots)
+    return failed
+  }
+
+  /** Whether a probe compares a place with itself in a slot that the step leaves unchanged. The answer then does not depend on the slot's value. */
+  #isAlwaysEqual(probe: number): boolean {
+    const { slot, part } = this.#probes.partOf(probe)
+    if (part?.kind !== 'equals') return false
+    this.#comparesTwins[probe] ??= Math.abs(slot - part.otherSlot) === this.#slots && sameJson(part.path, part.otherPath)
+    return this.#comparesTwins[probe] && this.#pair[slot] === this.#pair[part.otherSlot]
+  }
+}
+
+/** The same, for the slots of the state after the step. */
+function shifted(access: SlotAccess, by: number): SlotAccess {
+  return {
+    get: (slot) => access.get(slot + by),
+    set: (slot, value) => access.set(slot + by, value),
+    operate: (slot, operation, argument) => access.operate(slot + by, operation, argument),
+    query: (slot, query, argument) => access.query(slot + by, query, argument),
+  }
+}

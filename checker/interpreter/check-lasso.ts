@@ -1,0 +1,133 @@
+/**
+ * Judges a lasso by the definitions, on plain states: does its loop close, is it fair, and does it break the property? It
+ * shares nothing with the search that finds lassos, whose results are thereby verified.
+ *
+ * Source of the definitions: Lamport, Specifying Systems, 2002, chapter 8.
+ */
+import { sameJson } from '../../core/json.ts'
+import type { FairUnit, ProgramAction } from '../language/actions.ts'
+import { fairUnit } from '../language/fairness.ts'
+import { isLiveness, type LivenessProperty } from '../language/properties.ts'
+import type { Finding, Simulation, State } from './simulation.ts'
+import type { TraceStep } from '../language/trace.ts'
+
+/** An execution that repeats its end. */
+export interface LassoRun {
+  /** One more than there are steps. */
+  readonly states: readonly State[]
+  readonly steps: readonly Pick<TraceStep, 'action' | 'args'>[]
+  /** The steps before the loop; as many as there are where the execution stops. */
+  readonly loop: number
+}
+
+/** What is wrong with a lasso, or why nothing is: what it claims is then not so, or not for ever. */
+export function judgeLasso(sim: Simulation, property: string, run: LassoRun): Finding | { readonly refused: string } {
+  const definition = sim.program.properties.get(property)
+  if (definition === undefined || !isLiveness(definition)) return { refused: `${property} is not a liveness property` }
+  const { states, loop } = run
+  if (!same(states[loop], states.at(-1))) return { refused: `its last state differs from the state after step ${loop}` }
+  const starved = fairnessViolation(sim, run)
+  if (starved !== null) return { refused: `it is unfair: ${starved}` }
+  const message = broken(sim, property, definition, run)
+  return message === null ? { refused: 'it satisfies the property' } : { property, kind: definition.kind, part: null, message }
+}
+
+function same(a: State | undefined, b: State | undefined): boolean {
+  return a !== undefined && b !== undefined && sameJson(a, b)
+}
+
+/** What is fair and a lasso passes over, in words; null: nothing. */
+export function fairnessViolation(sim: Simulation, { states, steps, loop }: LassoRun): string | null {
+  const inLoop = states.slice(loop, Math.max(loop + 1, states.length - 1))
+  const taken = new Set(
+    steps.slice(loop).flatMap((step, i) => {
+      const [before, after] = [states[loop + i] as State, states[loop + i + 1] as State]
+      return same(before, after) ? [] : unitsOf(sim, step, before, after).map(({ key }) => key)
+    }),
+  )
+  const enabled = new Map<string, { readonly unit: FairUnit; times: number }>()
+  for (const state of inLoop) {
+    for (const unit of enabledIn(sim, state)) {
+      const known = enabled.get(unit.key) ?? { unit, times: 0 }
+      known.times++
+      enabled.set(unit.key, known)
+    }
+  }
+  for (const { unit, times } of enabled.values()) {
+    const { key, name, strength } = unit
+    if (taken.has(key) || (strength === 'weak' && times < inLoop.length)) continue
+    return `${name} is ${strength}ly fair and enabled ${times < inLoop.length ? 'infinitely often' : 'throughout the loop'}, but never taken`
+  }
+  const changes = states.slice(loop + 1).flatMap((after, i) => {
+    const before = states[loop + i] as State
+    return same(before, after) ? [] : [[before, after] as const]
+  })
+  const other = sim.program.fairSteps.find(
+    ({ name, strength, test }) => strength === 'last' && !changes.every(([before, after]) => sim.testStep(before, after, name, test)),
+  )
+  return other === undefined ? null : `${other.name} allows other steps for some time only`
+}
+
+/** The units of which a state enables a step, each once. */
+function enabledIn(sim: Simulation, state: State): Iterable<FairUnit> {
+  const told = sim.program.fairSteps.filter(({ enabled }) => enabled !== null)
+  const units = sim.transitions(state).flatMap((step) => (same(step.after, state) ? [] : unitsOf(sim, step, state, step.after)))
+  const found = new Map(units.map((unit) => [unit.key, unit]))
+  for (const { key, name, strength, enabled } of told) {
+    if (strength !== 'last' && sim.test(state, name, enabled as LivenessProperty['check'])) found.set(key, { key, name, strength })
+    else found.delete(key)
+  }
+  return found.values()
+}
+
+function unitsOf(sim: Simulation, { action, args }: Pick<TraceStep, 'action' | 'args'>, before: State, after: State): readonly FairUnit[] {
+  const { actions, fairSteps } = sim.program
+  const own = fairUnit(actions.find(({ name }) => name === action) as ProgramAction, args)
+  const others = fairSteps.filter(({ name, test }) => sim.testStep(before, after, name, test))
+  return [
+    ...(own === null ? [] : [own]),
+    ...others.flatMap(({ key, name, strength }) => (strength === 'last' ? [] : [{ key, name, strength }])),
+  ]
+}
+
+/** How the property is broken, in words, or `null` if it is not. */
+function broken(
+  sim: Simulation,
+  property: string,
+  { kind, from, check, step }: LivenessProperty,
+  { states, loop }: LassoRun,
+): string | null {
+  const takes = (before: State, after: State): boolean =>
+    step !== null && !same(before, after) && sim.testStep(before, after, property, step)
+  if (states.slice(loop + 1).some((after, i) => takes(states[loop + i] as State, after))) return null
+  const good = states.map((state) => sim.test(state, property, check))
+  const last = good.lastIndexOf(true)
+  const stays = good.slice(loop).every((satisfied) => !satisfied)
+  const begins = from === null || sim.test(states[0] as State, property, from)
+  if (!begins && (kind === 'eventually' || kind === 'remains')) return null
+  switch (kind) {
+    case 'remains': {
+      const lapse = good.indexOf(false)
+      return lapse < 0 ? null : `false ${place(lapse)}`
+    }
+    case 'eventually':
+      return last < 0 ? 'no state of this execution satisfies it' : null
+    case 'leadsTo': {
+      const asked = states.findIndex((state, i) => i > last && from !== null && sim.test(state, property, from))
+      return stays && asked >= 0 ? `triggered ${place(asked)}, never satisfied afterwards` : null
+    }
+    case 'alwaysEventually':
+      return stays ? (last < 0 ? 'never true in this execution' : `last true ${place(last)}`) : null
+    case 'stabilizes': {
+      const lapse = good.indexOf(false, loop)
+      if (lapse < 0) return null
+      return good.indexOf(true, loop) < 0
+        ? `false ${place(last + 1)} and in every later state`
+        : `false infinitely often, first ${place(lapse)}`
+    }
+  }
+}
+
+function place(step: number): string {
+  return step === 0 ? 'initially' : `after step ${step}`
+}

@@ -1,0 +1,333 @@
+/**
+ * A model run one step at a time on plain states, for traces, explorers and tests. It shares nothing with the engine:
+ * cells are ordinary objects, nothing is cached, and every function of the model runs each time.
+ */
+import { uniqBy } from '../../core/collections.ts'
+import { UserError } from '../../core/errors.ts'
+import { getOrMake } from '../../core/get-or-make.ts'
+import { canonicalKey, type Json, plain, type Reveal, revealed, sameJson } from '../../core/json.ts'
+import { blame, blameModel } from '../language/blame.ts'
+import { type ProgramAction, requireBoolean, requireList, requireNothing } from '../language/actions.ts'
+import { type ArgumentBinding, bindArgument, type CellPath, resolveArgument, sortKeys } from '../language/arguments.ts'
+import { callModel } from '../language/call.ts'
+import { withChoices } from '../language/choices.ts'
+import { membersOf } from '../language/collection-views.ts'
+import { type AccumulatorKind, domainOf, isCollection, type SlotAccess } from '../language/collections.ts'
+import { Combinations } from '../language/combinations.ts'
+import { deadlockProperty, deadlockText, initialValues, type Program, requireInitial } from '../language/program.ts'
+import { type Judgement, type LivenessProperty, requireJudgement, wrongText } from '../language/properties.ts'
+import type { StateObject } from '../language/state.ts'
+import { View } from '../language/view.ts'
+import { copyAcrossStep, copyValue } from '../language/plain-copies.ts'
+import type { PropertyKind, TraceStep } from '../language/trace.ts'
+
+/** One value per slot, in the order of `Program.shape.slots`. */
+export type State = readonly Json[]
+
+export type Effect =
+  | { readonly kind: 'write'; readonly slot: number; readonly before: Json; readonly after: Json }
+  | { readonly kind: 'send' | 'take' | 'operate'; readonly slot: number; readonly operation: string; readonly argument: Json }
+
+export interface Transition extends TraceStep {
+  readonly after: State
+  /** Changed cells, and accumulator operations in the order in which the action did them. */
+  readonly effects: readonly Effect[]
+}
+
+export interface Finding {
+  readonly property: string
+  readonly kind: PropertyKind
+  readonly part: string | null
+  readonly message: string
+}
+
+export interface Simulation {
+  readonly program: Program
+  initialStates(): State[]
+  /** Every transition out of a state, boundary ignored, in the model's order. */
+  transitions(state: State): Transition[]
+  /** The transition that a step asks for, or why there is none. */
+  take(state: State, step: Pick<TraceStep, 'action' | 'args'>): Transition | { readonly refused: string }
+  /** Violated `always` properties, witnessed `sometimes` ones, and a deadlock if the model says where it may stop. */
+  judge(state: State): Finding[]
+  /** Violated `step` properties. */
+  judgeStep(before: State, after: State): Finding[]
+  /** Whether a state satisfies a part of a liveness property; the property is named in errors. */
+  test(state: State, property: string, part: LivenessProperty['check']): boolean
+  /** Whether a step satisfies a liveness property. */
+  testStep(before: State, after: State, property: string, test: NonNullable<LivenessProperty['step']>): boolean
+  /** A state as the model's own functions see it. */
+  view(state: State): Readonly<Record<string, unknown>>
+  /** Runs a function on a state as the model sees it, and tells which slots it asked for, in order. Errors name `what`. */
+  observe<T>(state: State, what: string, look: (s: StateObject) => T): { readonly result: T; readonly reads: readonly number[] }
+  /** Whether the boundary lets this state be part of the space. */
+  inside(state: State): boolean
+  /** Slot name to value. */
+  record(state: State): Record<string, Json>
+}
+
+/** The arguments of an action, before its effect has chosen anything. */
+interface Arguments {
+  readonly values: readonly Json[]
+  /** For the last value, if it comes from `over`: one for each of the equal objects that were listed. */
+  readonly bindings: readonly ArgumentBinding[] | null
+}
+
+/** A completed effect, or the elements that it can choose next. */
+type EffectResult = { readonly after: State; readonly effects: readonly Effect[] } | { readonly offered: readonly Json[] }
+
+export function simulation(program: Program): Simulation {
+  const { shape } = program
+  const { slots } = shape
+  const { name: model } = program.model
+  let reads = new Set<number>()
+  /** By canonical key. An element is the same object in every collection that contains it. */
+  const elements = new Map<string, Json>()
+  /** The objects that were copied from cells. */
+  const places = new WeakMap<object, CellPath>()
+
+  const kindOf = (slot: number): AccumulatorKind => {
+    const flat = slots[slot]?.slot
+    if (flat?.kind !== 'accumulator') throw new UserError('bad-operation', `slot ${slots[slot]?.name} is a cell`)
+    return flat.type
+  }
+  const intern = (element: Json): Json =>
+    typeof element === 'object' && element !== null ? getOrMake(elements, canonicalKey(element), () => element) : element
+  // `plain` freezes its argument, but an effect may go on changing a part of a cell after it has sent it.
+  const reveal: Reveal = (value) => {
+    const copy = View.of(value)?.snapshot() ?? (places.has(value) ? (Array.isArray(value) ? [...value] : { ...value }) : undefined)
+    return copy && revealed(copy, 'value', reveal)
+  }
+  const answer = (slot: number, value: Json, query: string, argument: unknown): Json => {
+    const kind = kindOf(slot)
+    const result = kind.queries[query]?.(value, plain(argument, `${slots[slot]?.name}.${query}(...)`, reveal)) ?? null
+    return Array.isArray(result) && isCollection(kind) ? [...result].map(intern) : result
+  }
+  const copyOf = (at: State, slot: number, isFrozen: boolean): unknown =>
+    copyValue(at[slot] as Json, isFrozen, (part, path) => places.set(part, { slot, path }))
+  const reading = (at: State, values: unknown[] = []): SlotAccess => ({
+    get: (slot) => {
+      reads.add(slot)
+      values[slot] ??= copyOf(at, slot, true)
+      return values[slot]
+    },
+    set: (slot) => {
+      throw new UserError('bad-operation', `assigns ${slots[slot]?.name}; only \`then\` may change the state`)
+    },
+    operate: (slot, operation) => {
+      throw new UserError('bad-operation', `calls ${operation} on ${slots[slot]?.name}; only \`then\` may change the state`)
+    },
+    query: (slot, query, argument) => {
+      reads.add(slot)
+      return answer(slot, at[slot] as Json, query, argument)
+    },
+  })
+  /** `draft` receives the values of the slots that the effect uses, and `effects` its operations. */
+  const writing = (at: State, draft: Map<number, unknown>, effects: Effect[]): SlotAccess => ({
+    get: (slot) => {
+      if (!draft.has(slot)) draft.set(slot, copyOf(at, slot, false))
+      return draft.get(slot)
+    },
+    set: (slot, value) => {
+      // A cell that is assigned a constant gets a copy, which the effect may change.
+      const isConstant = typeof value === 'object' && value !== null && Object.isFrozen(value) && !places.has(value)
+      draft.set(slot, isConstant ? copyOf(at.with(slot, plain(value, slots[slot]?.name, reveal)), slot, false) : value)
+    },
+    operate: (slot, operation, argument) => {
+      const kind = kindOf(slot)
+      const given = intern(plain(argument, `${slots[slot]?.name}.${operation}(...)`, reveal))
+      try {
+        draft.set(slot, plain(kind.operations[operation]?.((draft.has(slot) ? draft.get(slot) : at[slot]) as Json, given)))
+      } catch (error) {
+        throw blame(error, slots[slot]?.name ?? '')
+      }
+      effects.push({
+        kind: operation === kind.sends ? 'send' : operation === kind.takes ? 'take' : 'operate',
+        slot,
+        operation,
+        argument: given,
+      })
+    },
+    query: (slot, query, argument) => answer(slot, (draft.has(slot) ? draft.get(slot) : at[slot]) as Json, query, argument),
+  })
+
+  /** Calls a function of the model. `run` must create its state objects itself, because it may be repeated. */
+  const call = <T>(what: string, run: () => T, isSame: (one: T, other: T) => boolean = Object.is): T => {
+    reads = new Set()
+    try {
+      return callModel({ isNative: true, run, rollBack: () => {}, isSame })
+    } catch (error) {
+      throw blameModel(error, `${what} of model ${model}`)
+    }
+  }
+  const look = <T>(at: State, what: string, f: (s: StateObject) => T): T => call(what, () => f(shape.build(reading(at))))
+  const lookAtStep = <T>(before: State, after: State, what: string, f: (before: StateObject, after: StateObject) => T): T =>
+    call(what, () => {
+      const cells = (at: State): Json[] => at.map((value, slot) => (slots[slot]?.slot.kind === 'cell' ? value : null))
+      const [old, now] = copyAcrossStep(cells(before), cells(after))
+      return f(...shape.buildStep(reading(before, old), reading(after, now), (slot) => sameJson(before[slot], after[slot])))
+    })
+  const resolve = ({ over }: ProgramAction, { values, bindings }: Arguments, access: SlotAccess): readonly unknown[] =>
+    bindings === null ? values : values.with(-1, resolveArgument(bindings, access.get, over as object) as Json)
+
+  const domain = (at: State, action: ProgramAction, first: Json[]): readonly Arguments[] => {
+    if (action.over === null) return [{ values: first, bindings: null }]
+    return look(at, `over of action ${action.name}`, (s) => {
+      const given = action.over?.(s, ...first)
+      const listed = domainOf(given) === undefined ? [...requireList(given)] : uniqBy(membersOf(given), (element) => canonicalKey(element))
+      const byValue = new Map<string, { values: Json[]; bindings: ArgumentBinding[] }>()
+      for (const element of new Set(listed)) {
+        const value = plain(sortKeys(element), 'value', reveal)
+        const { bindings } = getOrMake(byValue, canonicalKey(value), () => ({ values: [...first, value], bindings: [] }))
+        bindings.push(bindArgument(element, (part) => places.get(part), reveal))
+      }
+      return [...byValue.values()]
+    })
+  }
+  const isEnabled = (at: State, action: ProgramAction, args: Arguments): boolean =>
+    action.when === null ||
+    call(`when of action ${action.name}`, () => {
+      const access = reading(at)
+      return requireBoolean(action.when?.(shape.build(access), ...resolve(action, args, access)))
+    })
+  const runEffect = (at: State, action: ProgramAction, args: Arguments, chosen: readonly Json[]): EffectResult => {
+    const draft = new Map<number, unknown>()
+    const effects: Effect[] = []
+    const access = writing(at, draft, effects)
+    const s = shape.build(access)
+    let after = at
+    const effect = (): void => {
+      const returned: unknown = action.then(s, ...resolve(action, args, access))
+      after = at.map((value, slot) => (draft.has(slot) ? plain(draft.get(slot), slots[slot]?.name, reveal) : value))
+      requireNothing(returned, s, {
+        get isTouched() {
+          return effects.length > 0 || !sameJson(at, after)
+        },
+        holds: (value) => places.has(value) || holds([...draft.values()], value),
+      })
+    }
+    const offered = withChoices(chosen, 0, effect, reveal)?.map((element, i) => plain(element, `choose(...)[${i}]`, reveal))
+    return offered === undefined ? { after, effects } : { offered: uniqBy(offered, (element) => canonicalKey(element)) }
+  }
+  /** One transition for each combination of choices that the effect can make after `chosen`. */
+  const outcomes = (at: State, action: ProgramAction, args: Arguments, process: number | null, chosen: readonly Json[]): Transition[] => {
+    const outcome = call(`action ${action.name}`, () => runEffect(at, action, args, chosen), isSameOutcome)
+    if ('offered' in outcome) return outcome.offered.flatMap((element) => outcomes(at, action, args, process, [...chosen, element]))
+    const { after, effects } = outcome
+    const writes = after.flatMap<Effect>((value, slot) =>
+      slots[slot]?.slot.kind === 'cell' && !sameJson(at[slot], value)
+        ? [{ kind: 'write', slot, before: at[slot] as Json, after: value }]
+        : [],
+    )
+    return [{ action: action.name, args: [...args.values, ...chosen], process, after, effects: [...effects, ...writes] }]
+  }
+  const fire = (at: State, action: ProgramAction, args: Arguments, process: number | null): Transition[] =>
+    isEnabled(at, action, args) ? outcomes(at, action, args, process, []) : []
+  const transitions = (at: State): Transition[] =>
+    program.actions.flatMap((action) =>
+      action.each.flatMap((each) =>
+        domain(at, action, each === undefined ? [] : [each]).flatMap((args) => fire(at, action, args, action.process(each))),
+      ),
+    )
+
+  return {
+    program,
+    transitions,
+    initialStates: () => {
+      const accepts = (at: State, read: number[]): boolean => {
+        const isAccepted = look(at, 'initially', (s) => program.initially?.(s) ?? true) === true
+        read.push(...reads)
+        return isAccepted
+      }
+      const initial = new Combinations({ values: slots.map((slot) => initialValues(program, slot)), accepts })
+      for (const _ of initial.search());
+      requireInitial(program, initial.length > 0, 'initially')
+      return [...initial]
+    },
+    take: (at, { action: name, args }) => {
+      const action = program.actions.find((candidate) => candidate.name === name)
+      if (!action) return { refused: `unknown action ${name}` }
+      const wanted = canonicalKey(args)
+      for (const each of action.each) {
+        if (each !== undefined && !sameJson(each, args[0])) continue
+        const given = domain(at, action, each === undefined ? [] : [each]).find(({ values }) =>
+          sameJson(values, args.slice(0, values.length)),
+        )
+        const match = given && fire(at, action, given, action.process(each)).find((taken) => canonicalKey(taken.args) === wanted)
+        if (match) return match
+      }
+      return { refused: `action ${name} is not enabled with these arguments` }
+    },
+    judge: (at) => {
+      const findings: Finding[] = []
+      for (const [property, { kind, sentence, ...rest }] of program.properties) {
+        if (kind === 'step' || !('parts' in rest)) continue
+        for (const [part, check] of Object.entries(rest.parts)) {
+          const judgement = look(at, `property ${property}`, (s) => requireJudgement(check(s), kind))
+          if (kind === 'always' ? judgement === true : judgement !== true) continue
+          findings.push({ property, kind, part: part || null, message: kind === 'sometimes' ? sentence : wrongText(judgement, sentence) })
+        }
+      }
+      if (program.done && transitions(at).length === 0 && look(at, 'done', (s) => program.done?.(s)) !== true) {
+        findings.push({
+          property: deadlockProperty,
+          kind: 'deadlock',
+          part: null,
+          message: deadlockText(program),
+        })
+      }
+      return findings
+    },
+    judgeStep: (before, after) =>
+      [...program.properties].flatMap(([property, definition]) => {
+        if (definition.kind !== 'step') return []
+        const what = `property ${property}`
+        const check = (one: unknown, other: unknown): Judgement => requireJudgement(definition.check(one, other), 'step')
+        const report = (judgement: Judgement, prefix: string): Finding[] =>
+          judgement === true ? [] : [{ property, kind: 'step', part: null, message: prefix + wrongText(judgement, definition.sentence) }]
+        if (definition.slot === null) return sameJson(before, after) ? [] : report(lookAtStep(before, after, what, check), '')
+        return slots.flatMap((flat, slot) => {
+          if (flat.family !== definition.slot || sameJson(before[slot], after[slot])) return []
+          const [[old], [now]] = copyAcrossStep([before[slot] as Json], [after[slot] as Json])
+          return report(
+            call(what, () => check(old, now)),
+            `${flat.name}: `,
+          )
+        })
+      }),
+    test: (at, property, part) => look(at, `property ${property}`, (s) => requireJudgement(part(s), 'eventually')) === true,
+    testStep: (before, after, property, test) =>
+      lookAtStep(before, after, `property ${property}`, (one, other) => requireJudgement(test(one, other), 'eventually')) === true,
+    view: (at) => shape.build(reading(at)),
+    observe: (at, what, f) => {
+      const result = look(at, what, f)
+      return { result, reads: [...reads] }
+    },
+    inside: (at) => look(at, 'boundary', (s) => program.boundary?.(s) ?? true) === true,
+    record: (at) => Object.fromEntries(slots.map(({ name }, slot) => [name, at[slot] as Json])),
+  }
+}
+
+/** The initial state with these values, by the names of their slots; `null`: there is none. The others, which may be many, are not combined. */
+export function initialStateOf({ program, observe }: Simulation, values: Readonly<Record<string, Json>>): State | null {
+  const { slots } = program.shape
+  const state: Json[] = []
+  for (const slot of slots) {
+    const given = Object.hasOwn(values, slot.name) ? (values[slot.name] as Json) : undefined
+    const value = given === undefined ? undefined : initialValues(program, slot).find((one) => sameJson(one, given))
+    if (value === undefined) return null
+    state.push(value)
+  }
+  if (Object.keys(values).length > slots.length) return null
+  return observe(state, 'initially', (s) => program.initially?.(s) ?? true).result === true ? state : null
+}
+
+function isSameOutcome(one: EffectResult, other: EffectResult): boolean {
+  const keyOf = (outcome: EffectResult): string =>
+    'after' in outcome ? canonicalKey(outcome.after) : `choose ${outcome.offered.map((element) => canonicalKey(element)).sort()}`
+  return keyOf(one) === keyOf(other)
+}
+
+function holds(value: unknown, part: object): boolean {
+  return typeof value === 'object' && value !== null && (value === part || Object.values(value).some((member) => holds(member, part)))
+}

@@ -1,0 +1,85 @@
+import { describe, expect, it } from 'vitest'
+import { check } from '../check.ts'
+import { defineModel } from '../define-model.ts'
+import { program } from '../language/program.ts'
+import { cells, ids } from '../language/slots.ts'
+import { grouped, groupedAlike } from './read-groups.ts'
+import { Machine } from '../engine/machine.ts'
+import { Space } from '../engine/space.ts'
+
+describe('what is remembered together', () => {
+  const slots = [[0], [0, 1], [2], [1], [0, 1, 2]].map((all) => new Set(all))
+  const slotsOf = (item: number): ReadonlySet<number> => slots[item] as ReadonlySet<number>
+
+  it('reads no more for that', () => {
+    expect(grouped([0, 1, 2, 3], slotsOf, false)).toEqual([[0, 1, 3], [2]])
+    expect(grouped([0, 1, 2, 3, 4], slotsOf, false)).toEqual([[0, 1, 3, 4], [2]])
+  })
+
+  it('are neighbours where order matters', () => {
+    expect(grouped([0, 1, 2, 3], slotsOf, true)).toEqual([[0, 1], [2], [3]])
+  })
+
+  it('are neighbours that read the same, at the finest', () => {
+    expect(groupedAlike([0, 0, 1, 1, 0, 3], slotsOf)).toEqual([[0, 0], [1, 1], [0], [3]])
+  })
+
+  it('is not given up for all actions of a process because one of them reads everything', () => {
+    const model = defineModel({
+      name: 'm',
+      about: '',
+      state: () => ({ n: cells(4, 0) }),
+      roles: () => ({ n: 4 }),
+      actions: (on) => ({
+        reset: on.action({
+          each: ids(4),
+          when: (s) => s.n.reduce((sum, n) => sum + n, 0) === 32,
+          then: (s, i) => {
+            s.n[i] = 0
+          },
+        }),
+        count: on.action({
+          each: ids(4),
+          when: (s, i) => s.n[i] < 8,
+          then: (s, i) => {
+            s.n[i] += 1
+          },
+        }),
+      }),
+      properties: () => ({}),
+    })
+    const machine = new Machine(program(model), { checkPurity: false, memoize: true })
+    const space = new Space(machine, () => {})
+    space.add(ids(machine.slots).map((slot) => machine.values.intern(slot, 0)))
+    for (let state = 0; state < space.table.size; state++) {
+      space.load(state)
+      space.expand()
+    }
+    expect(space.table.size).toBe(9 ** 4)
+    expect(machine.successors.parts(space.values).map(({ useful }) => useful.on)).toEqual(ids(4).flatMap(() => [false, true]))
+  })
+
+  it('is divided in a large model, whose properties are then told in their order', () => {
+    const model = defineModel({
+      name: 'm',
+      about: '',
+      state: () => ({ n: cells(4, 0) }),
+      actions: (on) => ({
+        meet: on.action({
+          each: ids(4).flatMap((i) => ids(4).map((j) => [i, j] as const)),
+          when: (s, [i, j]) => s.n[i] < 7 && s.n[j] >= s.n[i],
+          then: (s, [i]) => {
+            s.n[i] += 1
+          },
+        }),
+      }),
+      properties: (on) => ({
+        second: on.always('', (s) => s.n[2] + s.n[3] < 14),
+        first: on.always('', (s) => s.n[0] + s.n[1] < 14),
+      }),
+    })
+    const { distinct, violations } = check(model, { maxViolations: Number.POSITIVE_INFINITY })
+    expect(distinct).toBe(8 ** 4)
+    expect(violations.slice(-2).map(({ property }) => property)).toEqual(['second', 'first'])
+  })
+})

@@ -1,0 +1,80 @@
+/** Values of cells as guards and properties see them: they read like the data behind them, every read is recorded, and nothing can be changed. */
+import { fail, outdatedText } from '../language/call.ts'
+import { View } from '../language/view.ts'
+import type { Place } from './access-path.ts'
+
+export interface ReaderReads {
+  /** The number of the current run. */
+  readonly run: number
+  /** Whether the function compares the states before and after a step. */
+  readonly isStep: boolean
+  look(kind: 'peek' | 'keys', place: Place): void
+  /** Records the read of a member that a value does not have. */
+  miss(place: Place, name: string, value: object): void
+  /** Returns the reader for a member, on its first use in a run. */
+  open(place: Place, value: object): Reader
+  rejectWrite(reader: Reader): never
+}
+
+export class Reader extends View {
+  readonly reads: ReaderReads
+  readonly place: Place
+  readonly value: object
+  readonly #run: number
+  /** Members that were read, so that a place has one object throughout a run. */
+  #members: Map<string, Reader> | null = null
+
+  constructor(reads: ReaderReads, place: Place, value: object) {
+    super(Array.isArray(value))
+    this.reads = reads
+    this.place = place
+    this.value = value
+    this.#run = reads.run
+  }
+
+  requireCurrent(): void {
+    if (this.#run !== this.reads.run) fail('impure', outdatedText)
+  }
+
+  override isTracedIn(): boolean {
+    return this.reads.isStep
+  }
+
+  protected read(key: string): unknown {
+    const { value, place, reads } = this
+    this.requireCurrent()
+    const member = (value as Record<string, unknown>)[key]
+    if (member === undefined) reads.miss(place, key, value)
+    // Array methods read through the proxy in turn, and the length was recorded when the array was reached.
+    if (this.isArray && (key === 'length' || !Object.hasOwn(value, key))) return member
+    const inner = place.member(key)
+    reads.look('peek', inner)
+    if (typeof member !== 'object' || member === null || !Object.hasOwn(value, key)) return member
+    const known = this.#members?.get(key)
+    if (known !== undefined) return known.proxy
+    const made = reads.open(inner, member)
+    this.#members ??= new Map()
+    this.#members.set(key, made)
+    return made.proxy
+  }
+
+  protected owns(key: string): boolean {
+    this.requireCurrent()
+    if (!this.isArray) this.reads.look('peek', this.place.member(key))
+    return Object.hasOwn(this.value, key)
+  }
+
+  protected keys(): string[] {
+    this.requireCurrent()
+    this.reads.look('keys', this.place)
+    return Object.getOwnPropertyNames(this.value)
+  }
+
+  protected write(): void {
+    this.reads.rejectWrite(this)
+  }
+
+  protected remove(): void {
+    this.reads.rejectWrite(this)
+  }
+}

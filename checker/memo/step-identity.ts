@@ -1,0 +1,47 @@
+/**
+ * Object identity across a step. An object of the state after the step is the same as one of the state before if it has the same value in the same
+ * place, or else if it has moved: the two have equal values, and the step changed both places. Objects are paired when they are first reached.
+ */
+import type { Place } from './access-path.ts'
+import type { Reader } from './readers.ts'
+
+export interface StepPlaces {
+  /** Slots from this number on belong to the state after the step. */
+  readonly offset: number
+  /** The same place on the other side of the step. */
+  twinOf(place: Place): Place
+  /** Compares the values at two places, and records that the result depends on the answer. */
+  areEqual(one: Place, other: Place): boolean
+}
+
+export class StepIdentity {
+  readonly #places: StepPlaces
+  /** For the states before and after, the readers that have no partner yet. */
+  readonly #unpaired: readonly [Map<Place, Reader>, Map<Place, Reader>] = [new Map(), new Map()]
+
+  constructor(places: StepPlaces) {
+    this.#places = places
+  }
+
+  /** Returns the reader for a place: one from the other side of the step if it is the same object, and a new one otherwise. */
+  open(place: Place, create: () => Reader): Reader {
+    const side = place.slot < this.#places.offset ? 0 : 1
+    const others = this.#unpaired[side === 0 ? 1 : 0]
+    const partner = others.size === 0 ? undefined : this.#findPartner(place, others)
+    if (partner !== undefined) {
+      others.delete(partner.place)
+      return partner
+    }
+    const reader = create()
+    this.#unpaired[side].set(place, reader)
+    return reader
+  }
+
+  #findPartner(place: Place, others: ReadonlyMap<Place, Reader>): Reader | undefined {
+    const { twinOf, areEqual } = this.#places
+    const twin = twinOf(place)
+    if (areEqual(place, twin)) return others.get(twin)
+    for (const [other, reader] of others) if (other !== twin && !areEqual(other, twinOf(other)) && areEqual(place, other)) return reader
+    return undefined
+  }
+}

@@ -1,0 +1,132 @@
+/**
+ * Symmetry in the compiled loop, which tries all permutations, against that in JavaScript, which sorts processes: the same results in everything.
+ *
+ * FUZZ_SEED=7 EFFORT=50 npx vitest run checker/reduction/symmetry/compiled.exhaustive.test.ts   looks further.
+ */
+import fc from 'fast-check'
+import omit from 'lodash/omit.js'
+import { afterEach, expect, it, vi } from 'vitest'
+import { effort } from '../../../core/testing/effort.ts'
+import { check } from '../../check.ts'
+import { type CheckResult, cell, cells, defineModel, ids, perId } from '../../index.ts'
+import { byIndex, checkInParts, foundIn } from '../../testing/kept-search.ts'
+import { randomSymmetricModel } from '../../testing/random-symmetric-model.ts'
+import { KeptStates } from '../../wasm/external-set.ts'
+import { tuning } from '../../wasm/tuning.ts'
+import { KeptFormTable } from '../../store/disk-canonical-set.ts'
+
+const usual = { ...tuning }
+afterEach(() => {
+  Object.assign(tuning, usual)
+  vi.restoreAllMocks()
+})
+
+const inJavaScript = { from: Number.POSITIVE_INFINITY }
+const always = { from: 1, statesPerList: 0 }
+const options = { symmetry: true, maxViolations: 3, maxStates: 300 }
+
+/** But for how many values slots have had, among which are images that no state has. */
+const same = (result: CheckResult): object => omit(foundIn(result), 'slots', 'growing')
+
+function tuned<T>(setting: Partial<typeof tuning>, run: () => T): T {
+  Object.assign(tuning, usual, setting)
+  return run()
+}
+
+it.each([
+  { ...always, roundStates: 1 },
+  { ...always, roundStates: 3, windowStates: 1 },
+  { ...always, roundStates: 256, hasSleepSets: false },
+  { ...always, from: 10, roundStates: 7 },
+])('finds the same in random models: $from, $roundStates', (setting) => {
+  const expanded = vi.spyOn(KeptStates.prototype, 'reach')
+  fc.assert(
+    fc.property(randomSymmetricModel(false), ({ model }) => {
+      const found = tuned(setting, () => check(model, options))
+      expect(same(found)).toEqual(same(tuned(inJavaScript, () => check(model, options))))
+    }),
+    { numRuns: effort(15) },
+  )
+  expect(expanded).toHaveBeenCalled()
+})
+
+it.each([
+  ['in the compiled loop', { ...always, from: 5, windowStates: 2 }, true],
+  ['with forms that are known by an index', { ...always, ...byIndex, from: 5 }, true],
+  ['in JavaScript', inJavaScript, true],
+  ['in JavaScript, with states that stay in the journal', { ...inJavaScript, windowStates: 1 }, true],
+  ['with states that are there before the loop takes over', { ...always, from: 20, windowStates: 1 }, true],
+  ['from a journal that cannot be read again', { ...always, from: 5, windowStates: 2 }, false],
+])('goes on with a search by symmetry to the same end: %s', (_, setting, hasStore) => {
+  fc.assert(
+    fc.property(randomSymmetricModel(false), fc.array(fc.integer({ min: 1, max: 100 }), { maxLength: 3 }), ({ model }, ends) => {
+      const found = tuned(setting, () => checkInParts(model, options, ends, hasStore))
+      expect(same(found)).toEqual(same(tuned(inJavaScript, () => check(model, options))))
+    }),
+    { numRuns: effort(15) },
+  )
+})
+
+/** Its states need more and more words, until they have too many for the loop. */
+const clocks = defineModel({
+  name: 'clocks',
+  about: 'Processes that pass a token, and note when they had it last',
+  state: () => ({ holder: cell(null as number | null), had: cells(3, 0), time: cell(0), copies: cells(9, 0) }),
+  symmetry: () => ({ ids: ids(3), in: { holder: 'id', had: perId() } }),
+  actions: (on) => ({
+    take: on.action({
+      each: ids(3),
+      when: (s, i) => s.time < 300 && s.holder !== i && s.had.every((had, j) => j === i || had > s.time - 3),
+      then: (s, i) => {
+        s.holder = i
+        s.had[i] = ++s.time
+        for (const copy of ids(9)) s.copies[copy] = s.time
+      },
+    }),
+  }),
+  properties: (on) => ({ late: on.sometimes('it is late', (s) => s.time === 300) }),
+})
+
+it('hands the orbits back where states outgrow the loop', () => {
+  const handedBack = vi.spyOn(KeptStates.prototype, 'plain')
+  const found = tuned(always, () => check(clocks, { symmetry: true }))
+  expect(handedBack).toHaveBeenCalledOnce()
+  expect(found.symmetry?.states).toBe(check(clocks).distinct)
+  expect(same(found)).toEqual(same(tuned(inJavaScript, () => check(clocks, { symmetry: true }))))
+})
+
+it('leaves them in the journal meanwhile', () => {
+  const flushed = vi.spyOn(KeptFormTable.prototype, 'flush')
+  const found = tuned({ ...always, windowStates: 1 }, () => checkInParts(clocks, { symmetry: true }, [], true))
+  expect(flushed).toHaveBeenCalled()
+  expect(same(found)).toEqual(same(tuned(inJavaScript, () => check(clocks, { symmetry: true }))))
+})
+
+it.each(['action take', 'boundary'])('finds out late that %s names a process', (what) => {
+  const model = defineModel({
+    name: 'late',
+    about: 'Time passes until one of two processes takes a token',
+    state: () => ({ time: cell(0), holder: cell(null as number | null) }),
+    symmetry: () => ({ ids: ids(2), in: { holder: 'id' } }),
+    boundary: (s) => what !== 'boundary' || s.time < 40 || s.holder !== 0,
+    actions: (on) => ({
+      tick: on.action({
+        when: (s) => s.holder === null,
+        then: (s) => {
+          s.time = Math.min(40, s.time + 1)
+        },
+      }),
+      take: on.action({
+        each: ids(2),
+        when: (s, i) => s.holder === null && (what === 'boundary' || s.time < 40 || i === 0),
+        then: (s, i) => {
+          s.holder = i
+        },
+      }),
+    }),
+    properties: (on) => ({ short: on.always('time ends', (s) => s.time <= 40) }),
+  })
+  const checked = vi.spyOn(KeptStates.prototype, 'checkSymmetry')
+  expect(() => tuned(always, () => check(model, { symmetry: true }))).toThrow(`${what} is not the same after 0 and 1 have been exchanged`)
+  expect(checked.mock.results.at(-1)?.type).toBe('throw')
+})

@@ -1,0 +1,130 @@
+/**
+ * An orbit: the states that become each other when processes are exchanged. Its form is one of them, the same whichever it is made from: processes are
+ * put in the order of their keys, and of the states that are left, it is the least as a list of value numbers.
+ */
+import type { Forms } from '../../store/canonical-set.ts'
+import type { StateLayout } from '../../store/layout.ts'
+import type { SlotValues } from '../../engine/slot-values.ts'
+import { type Exchange, type Exchanges, requireFew } from './transpositions.ts'
+import { Keys } from './keys.ts'
+
+/** A number that has not been given yet: that at a place of a list of processes. */
+interface Place {
+  readonly ids: readonly number[]
+  readonly at: number
+  /** Of any process in the list with any behind it. */
+  readonly exchanges: readonly (readonly (Exchange | null)[])[]
+  /** The state in which the number has been given. */
+  readonly state: Int32Array
+  /** Of the processes in the list. */
+  readonly keys: Int32Array
+  /** How many processes that have not got a number are like this one, itself included; 0 where another one counts for it. */
+  readonly alike: Int32Array
+}
+
+export class Orbits implements Forms {
+  /** How many states the orbit has whose form was made last. */
+  size = 0
+  readonly layout: StateLayout
+  readonly #exchanges: Exchanges
+  readonly #keys: Keys
+  readonly #places: readonly Place[]
+  readonly #permutations: number
+  readonly #least: Int32Array
+  /** How many permutations lead to the least state. */
+  #same = 0
+  #tried = 0
+
+  constructor(exchanges: Exchanges, values: SlotValues, layout: StateLayout) {
+    this.layout = layout
+    this.#exchanges = exchanges
+    this.#keys = new Keys(exchanges, values)
+    const slots = values.familyOf.length
+    this.#places = exchanges.symmetry.ids.flatMap((ids) => {
+      const among = ids.map((one, i) => ids.map((other, j) => (i < j ? exchanges.of(one, other) : null)))
+      return ids.map((_, at) => ({
+        ids,
+        at,
+        exchanges: among,
+        state: new Int32Array(slots),
+        keys: new Int32Array(ids.length),
+        alike: new Int32Array(ids.length),
+      }))
+    })
+    this.#permutations = this.#places.reduce((product, { at }) => product * (at + 1), 1)
+    this.#least = new Int32Array(slots)
+  }
+
+  /** The form of a state's orbit, valid until the next call. */
+  formOf(state: Int32Array): Int32Array {
+    this.#same = 0
+    this.#tried = 0
+    this.#settle(state, 0, 1)
+    this.size = this.#permutations / this.#same
+    return this.#least
+  }
+
+  /**
+   * Tries every process that can come next.
+   * @param ways how many permutations lead here
+   */
+  #settle(state: Int32Array, from: number, ways: number): void {
+    const place = this.#places[from]
+    if (place === undefined) {
+      this.#try(state, ways)
+      return
+    }
+    const { ids, at, keys, alike } = place
+    const before = this.#places[from - 1]?.keys
+    for (let i = 0; i < ids.length; i++) keys[i] = at === 0 || !before ? this.#keys.of(ids[i] as number, state) : (before[i] as number)
+    let least = keys[at] as number
+    for (let i = at + 1; i < ids.length; i++) least = Math.min(least, keys[i] as number)
+    for (let i = at; i < ids.length; i++) {
+      alike[i] = 0
+      if (keys[i] !== least) continue
+      // Processes that can be exchanged without changing anything lead to the same states.
+      let first = at
+      while (first < i && !((alike[first] as number) > 0 && this.#areAlike(place, first, i, state))) first++
+      alike[first] = (alike[first] as number) + 1
+    }
+    for (let i = at; i < ids.length; i++) if ((alike[i] as number) > 0) this.#take(place, i, state, from, ways * (alike[i] as number))
+  }
+
+  #take({ at, exchanges, state: next, keys }: Place, i: number, state: Int32Array, from: number, ways: number): void {
+    const exchange = exchanges[at]?.[i] ?? null
+    if (exchange === null) {
+      this.#settle(state, from + 1, ways)
+      return
+    }
+    this.#exchanges.apply(exchange, state, next)
+    const [here, there] = [keys[at] as number, keys[i] as number]
+    keys[at] = there
+    keys[i] = here
+    this.#settle(next, from + 1, ways)
+    keys[at] = here
+    keys[i] = there
+  }
+
+  #areAlike({ exchanges }: Place, one: number, other: number, state: Int32Array): boolean {
+    return this.#exchanges.keeps(exchanges[one]?.[other] as Exchange, state)
+  }
+
+  #try(state: Int32Array, ways: number): void {
+    requireFew(++this.#tried)
+    const order = this.#same === 0 ? -1 : compared(state, this.#least)
+    if (order > 0) return
+    if (order < 0) {
+      for (let slot = 0; slot < state.length; slot++) this.#least[slot] = state[slot] as number
+      this.#same = 0
+    }
+    this.#same += ways
+  }
+}
+
+function compared(one: Int32Array, other: Int32Array): number {
+  for (let slot = 0; slot < one.length; slot++) {
+    const difference = (one[slot] as number) - (other[slot] as number)
+    if (difference !== 0) return difference
+  }
+  return 0
+}

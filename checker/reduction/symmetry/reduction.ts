@@ -1,0 +1,121 @@
+/** What a search needs to explore one state for all that are alike by symmetry. */
+
+import { badModel, badOption } from '../../../core/errors.ts'
+import { isLiveness } from '../../language/properties.ts'
+import type { Strategy } from '../../language/trace.ts'
+import { FormTable } from '../../store/canonical-set.ts'
+import { KeptFormTable } from '../../store/disk-canonical-set.ts'
+import type { KeptIndex } from '../../store/fingerprint-index.ts'
+import type { StateStore } from '../../store/disk-set.ts'
+import type { StateLayout } from '../../store/layout.ts'
+import type { Space } from '../../engine/space.ts'
+import type { States } from '../../store/tree-compressed-set.ts'
+import { Exchanges } from './transpositions.ts'
+import { Images } from './images.ts'
+import { Orbits } from './orbits.ts'
+import { SymmetryCheck } from './symmetry-check.ts'
+
+export class Reduction {
+  readonly #space: Space
+  readonly #exchanges: Exchanges
+  /** `null` where the model is known to be symmetric. */
+  readonly #check: SymmetryCheck | null
+  readonly #reserve: (bytes: number) => void
+  /** What the compiled loop needs; `null` where there are too many permutations for it. */
+  readonly orbits: KeptOrbits | null
+
+  private constructor(space: Space, exchanges: Exchanges, reserve: (bytes: number) => void) {
+    this.#space = space
+    this.#exchanges = exchanges
+    this.#reserve = reserve
+    this.#check = exchanges.symmetry.isCertain === true ? null : new SymmetryCheck(space.machine, exchanges)
+    if (this.#check !== null) space.beyond = []
+    const images = Images.of(exchanges, space.machine.values)
+    this.orbits = images && { images, check: this.#check, table: (...args) => this.table(...args) }
+    space.moveTo(this.table(space.table.layout))
+  }
+
+  /**
+   * Makes a space, which has no states yet, keep one state of each orbit.
+   * @throws UserError where that is impossible, or would decide nothing
+   */
+  static of(space: Space, strategy: Strategy, reserve: (bytes: number) => void): Reduction {
+    const { machine } = space
+    const { model, symmetry, properties, unchecked, alikeBy, tlc } = machine.program
+    const missing = tlc === null ? 'no `symmetry`; add it to the model' : 'no SYMMETRY; add it to the configuration'
+    if (symmetry === null) throw badOption(`model ${model.name} declares ${missing}, or check without symmetry`)
+    if (alikeBy !== null) throw badOption(`symmetry cannot be combined with ${alikeBy.name}; check without symmetry`)
+    if (strategy !== 'bfs') throw badOption(`symmetry needs the strategy bfs, not ${strategy}`)
+    const [part] = [...properties].find(([, { partOf }]) => partOf !== undefined && unchecked.includes(partOf)) ?? []
+    if (part !== undefined)
+      throw badOption(`symmetry cannot decide ${part} without the other parts of its formula; check them all, or check without symmetry`)
+    const whole = [...properties].find(([, property]) => isLiveness(property))
+    if (whole !== undefined) {
+      throw badOption(
+        `symmetry cannot decide ${whole[0]} of model ${model.name}: it is about whole executions, in which single processes are told apart; check the other properties alone, or check without symmetry`,
+      )
+    }
+    return new Reduction(space, new Exchanges(symmetry(), machine.values), reserve)
+  }
+
+  /** What is remembered of the states that explored ones become. */
+  get bytes(): number {
+    return this.#check?.bytes ?? 0
+  }
+
+  get warnings(): readonly string[] {
+    return this.#exchanges.symmetry.findUnusedAnnotations?.() ?? []
+  }
+
+  /** How many states the explored ones stand for. */
+  get represented(): number {
+    const { represented, size } = this.#space.table
+    return represented ?? size
+  }
+
+  /** @throws UserError `bad-model` where the model does not start alike for all processes */
+  requireInitial(initial: Iterable<readonly number[]>): void {
+    const all = new Set([...initial].map((state) => state.join()))
+    for (const state of initial) {
+      for (const exchange of this.#exchanges.neighbours) {
+        const other = new Int32Array(state.length)
+        this.#exchanges.apply(exchange, Int32Array.from(state), other)
+        if (all.has(other.join())) continue
+        const slot = other.findIndex((value, at) => value !== state[at])
+        throw badModel(
+          `symmetry of model ${this.#space.machine.program.model.name}: it starts with other values of ${this.#space.machine.values.nameOf(slot)} after ${this.#exchanges.namesOf(exchange)} have been exchanged; ${this.#exchanges.symmetry.remedy}`,
+        )
+      }
+    }
+  }
+
+  /** @throws UserError `bad-model` where the model is not symmetric in a state */
+  check(state: Int32Array): void {
+    this.#check?.check(state)
+  }
+
+  /** The same for the states that the boundary has cut off from the one that was just expanded. */
+  checkCut(): void {
+    for (const state of this.#space.beyond ?? []) this.#check?.checkCut(state)
+  }
+
+  /**
+   * A table of orbits without the compiled loop: an empty one, or one of the states that a store has.
+   * @param before whose memory is used again
+   */
+  table(layout: StateLayout, store: StateStore | null = null, before: KeptIndex | null = null): FormTable {
+    const forms = new Orbits(this.#exchanges, this.#space.machine.values, layout.wider())
+    return store === null
+      ? FormTable.inMemory(forms, layout, this.#reserve)
+      : new KeptFormTable(forms, layout, store, this.#reserve, before)
+  }
+}
+
+/** Where one state is kept for all that are alike by symmetry. */
+export interface KeptOrbits {
+  readonly images: Images
+  /** `null` where the model is known to be symmetric. */
+  readonly check: SymmetryCheck | null
+  /** A table that does the same without the loop, see `Reduction`. */
+  table(layout: StateLayout, store: StateStore | null, before: KeptIndex | null): States
+}

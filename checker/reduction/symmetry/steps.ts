@@ -1,0 +1,217 @@
+/**
+ * The steps of an action, in parts that read little: those of one process, and those that take one element from a collection. After an exchange, another
+ * process must have the same steps. Where the numbers in `each` are no processes, this fails, and the action counts as a whole.
+ */
+import type { Source } from '../../engine/action-table.ts'
+import type { Machine } from '../../engine/machine.ts'
+import { ComparedPart, type ComparedText, type ImageComparison } from './comparison.ts'
+import { type Exchange, type Exchanges } from './transpositions.ts'
+import { transpose } from '../../language/symmetry.ts'
+
+interface Member {
+  readonly member: number
+  readonly process: number | null
+  readonly source: Source | null
+}
+
+/** What one step does. */
+interface Change {
+  readonly writes: ReadonlyMap<number, number>
+  /** Operations on collections, which do not depend on what else is there. */
+  readonly operations: readonly { readonly slot: number; readonly name: string; readonly argument: number }[]
+  /** Properties of steps that it violates. */
+  readonly violated: string
+}
+
+type Taken = { readonly slot: number; readonly element: number }
+
+export class SymmetricSteps {
+  readonly #machine: Machine
+  readonly #exchanges: Exchanges
+  readonly #members: readonly Member[]
+  /** By what they are about. */
+  readonly #parts: Map<string, StepsPart> = new Map()
+  #fixed: readonly StepsPart[] = []
+  #taking: readonly { readonly member: Member; readonly source: Source; readonly byValue: StepsPart[][] }[] = []
+
+  /** Any state will do. */
+  constructor(machine: Machine, exchanges: Exchanges, index: number, state: Int32Array) {
+    this.#machine = machine
+    this.#exchanges = exchanges
+    const { actions, program, successors } = machine
+    const action = program.actions[index] as (typeof program.actions)[number]
+    this.#members = actions
+      .membersOf(index)
+      .map((member, i) => ({ member, process: action.process(action.each[i]), source: actions.sourceOf(member, state) }))
+    this.#fixed = [...new Set(this.#members.flatMap(({ process, source }) => (source === null ? [this.partOf(process, null)] : [])))]
+    this.#taking = this.#members.flatMap((member) => (member.source === null ? [] : [{ member, source: member.source, byValue: [] }]))
+    // Properties of steps as such are about everything that a step changes.
+    if (successors.entries.wholeSteps.areAsked || !this.#hasMemberForEach()) this.#countWhole()
+  }
+
+  /** The parts that every state has: those of processes, or the action as a whole. */
+  get fixed(): readonly ComparedPart[] {
+    return this.#fixed
+  }
+
+  /** The first exchange after which there are other steps in a state, or in one that it becomes. */
+  difference(comparison: ImageComparison, state: Int32Array): Exchange | null {
+    if (this.#fixed.every((part) => comparison.difference(part, state) === null) && this.areTakenAlike(comparison, state)) return null
+    this.#countWhole()
+    return comparison.difference(this.#fixed[0] as ComparedPart, state)
+  }
+
+  /** Whether after every exchange, the elements of collections are taken alike. */
+  areTakenAlike(comparison: ImageComparison, state: Int32Array): boolean {
+    for (const { member, source, byValue } of this.#taking) {
+      const value = state[source.slot] as number
+      byValue[value] ??= this.#machine.values
+        .membersOf(source.slot, source.query, value)
+        .map((element) => this.partOf(member.process, { slot: source.slot, element }))
+      for (const part of byValue[value]) if (comparison.difference(part, state) !== null) return false
+    }
+    return true
+  }
+
+  partOf(process: number | null, taken: Taken | null): StepsPart {
+    const key = `${process} ${taken?.slot} ${taken?.element}`
+    const known = this.#parts.get(key)
+    if (known !== undefined) return known
+    const made = new StepsPart(this, process, taken, false)
+    this.#parts.set(key, made)
+    return made
+  }
+
+  after(part: StepsPart, exchange: Exchange): StepsPart {
+    const { process, taken } = part
+    if (part.isWhole) return part
+    const element = taken && this.#exchanges.elementOf(exchange, taken.slot, taken.element)
+    return this.partOf(processAfter(process, exchange), taken && { slot: exchange.slots[taken.slot] as number, element: element as number })
+  }
+
+  ask({ process, taken, isWhole }: StepsPart, state: Int32Array, reads: number[]): ComparedText {
+    const { actions, memo } = this.#machine
+    const members = isWhole
+      ? this.#members
+      : this.#members.filter((one) => one.process === process && (one.source?.slot ?? null) === (taken?.slot ?? null))
+    const probes: number[] = []
+    const instances =
+      taken === null
+        ? actions.instancesOf(
+            members.map(({ member }) => member),
+            state,
+            probes,
+          )
+        : members
+            .flatMap(({ member, source }) => actions.instancesFrom(member, source as Source, state[taken.slot] as number))
+            .filter((instance) => actions.elementOf(instance) === taken.element)
+    const changes: Change[] = []
+    for (const instance of instances) {
+      if (!actions.isEnabled(instance, state, probes)) continue
+      actions.eachOutcome(instance, state, probes, (chosen, done) => changes.push(this.#change(chosen, done, state, reads, isWhole)))
+    }
+    for (const slot of memo.probes.slotsOf(probes)) reads.push(slot)
+    return { text: this.#textOf(changes, null), after: (exchange) => this.#textOf(changes, exchange) }
+  }
+
+  /** Whether every process that may be exchanged with one that has steps has them, too, and takes what they take from the same collections. */
+  #hasMemberForEach(): boolean {
+    const keyOf = (process: number | null, slot: number | null, query = ''): string => `${process} ${slot} ${query}`
+    const all = new Set(this.#members.map(({ process, source }) => keyOf(process, source?.slot ?? null, source?.query)))
+    return this.#exchanges.neighbours.every((exchange) =>
+      this.#members.every(({ process, source }) =>
+        all.has(keyOf(processAfter(process, exchange), source && (exchange.slots[source.slot] as number), source?.query)),
+      ),
+    )
+  }
+
+  #countWhole(): void {
+    this.#fixed = [new StepsPart(this, null, null, true)]
+    this.#taking = []
+  }
+
+  #change(
+    instance: number,
+    { writes, operations }: { readonly writes: Pairs; readonly operations: Pairs },
+    state: Int32Array,
+    reads: number[],
+    isWhole: boolean,
+  ): Change {
+    const { actions, successors, values } = this.#machine
+    const after = new Map(writes)
+    const blind: Change['operations'][number][] = []
+    for (const [slot, operation] of operations) {
+      const { name, argument } = values.operationAt(operation)
+      if (!isWhole && this.#exchanges.symmetry.collection(slot) !== null) blind.push({ slot, name, argument })
+      else after.set(slot, actions.apply(slot, operation, after.get(slot) ?? (state[slot] as number), instance))
+    }
+    for (const [slot, value] of after) {
+      reads.push(slot)
+      if (value === state[slot]) after.delete(slot)
+    }
+    const { steps, wholeSteps } = successors.entries
+    const changes = [...after]
+    const whole = isWhole && wholeSteps.areAsked && changes.length > 0 ? wholeSteps.judge(state, changes, reads) : []
+    // Of the slots that it changes, it reads all.
+    const failed = steps.failures[steps.judge(changes, state, whole, [])] ?? []
+    return { writes: after, operations: blind, violated: [...new Set(failed.map(({ property }) => property))].sort().join() }
+  }
+
+  /** Equal for equal sets of changes, in whatever order they and their parts come. */
+  #textOf(changes: readonly Change[], exchange: Exchange | null): string {
+    const texts = changes.map(({ writes, operations, violated }) => {
+      const written = [...writes].map(([slot, value]) =>
+        exchange === null ? `${slot}=${value}` : `${exchange.slots[slot]}=${this.#exchanges.valueOf(exchange, slot, value)}`,
+      )
+      const bySlot = new Map<number, { readonly name: string; readonly argument: number }[]>()
+      for (const { slot, name, argument } of operations) {
+        const there = exchange === null ? slot : (exchange.slots[slot] as number)
+        const element = exchange === null ? argument : this.#exchanges.elementOf(exchange, slot, argument)
+        bySlot.set(there, [...(bySlot.get(there) ?? []), { name, argument: element }])
+      }
+      const operated = [...bySlot].map(([slot, done]) => `${slot}:${this.#inAnyOrder(slot, done)}`)
+      return `${[...written, ...operated].sort().join()} ${violated}`
+    })
+    return [...new Set(texts)].sort().join(';')
+  }
+
+  /** Elements that are added one after the other can be added in any order, except to a queue. */
+  #inAnyOrder(slot: number, done: readonly { readonly name: string; readonly argument: number }[]): string {
+    const texts = done.map(({ name, argument }) => `${name} ${argument}`)
+    if (this.#exchanges.symmetry.collection(slot) === 'ordered') return texts.join('+')
+    const runs: string[][] = []
+    for (const [i, { name }] of done.entries()) {
+      if (i === 0 || done[i - 1]?.name !== name) runs.push([])
+      runs.at(-1)?.push(texts[i] as string)
+    }
+    return runs.map((run) => run.sort().join('+')).join('+')
+  }
+}
+
+function processAfter(process: number | null, exchange: Exchange): number | null {
+  return process === null ? null : transpose(exchange, process)
+}
+
+type Pairs = readonly (readonly [slot: number, id: number])[]
+
+class StepsPart extends ComparedPart {
+  readonly #steps: SymmetricSteps
+  readonly taken: Taken | null
+  /** Whether it has all steps of the action. */
+  readonly isWhole: boolean
+
+  constructor(steps: SymmetricSteps, process: number | null, taken: Taken | null, isWhole: boolean) {
+    super(process)
+    this.#steps = steps
+    this.taken = taken
+    this.isWhole = isWhole
+  }
+
+  ask(state: Int32Array, reads: number[]): ComparedText {
+    return this.#steps.ask(this, state, reads)
+  }
+
+  after(exchange: Exchange): ComparedPart {
+    return this.#steps.after(this, exchange)
+  }
+}

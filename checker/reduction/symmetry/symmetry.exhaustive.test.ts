@@ -1,0 +1,82 @@
+/** One state for all that are alike, held against the reference explorer, which sees every state and knows nothing of symmetry. */
+import fc from 'fast-check'
+import { beforeEach, describe, expect, it } from 'vitest'
+import { isUserError } from '../../../core/errors.ts'
+import { effort } from '../../../core/testing/effort.ts'
+import { check } from '../../check.ts'
+import { program } from '../../language/program.ts'
+import type { CheckResult } from '../../search/result.ts'
+import { orbitOf, permutationsOf, type RandomSymmetricModel, randomSymmetricModel } from '../../testing/random-symmetric-model.ts'
+import { type ReferenceResult, referenceExplore } from '../../testing/reference.ts'
+import { replay } from '../../testing/replay.ts'
+import { setForFile, setForTest } from '../../testing/settings.ts'
+import { tuning as loop } from '../../wasm/tuning.ts'
+import { tuning } from './transpositions.ts'
+
+const seed = Number(process.env['FUZZ_SEED'] ?? 1)
+const statesMax = 200
+
+// Small models, too, are to have their parts compared together.
+setForFile(tuning, { statesAlone: 3 })
+
+describe.each([
+  ['in JavaScript', {}],
+  ['in the compiled loop', { from: 1, statesPerList: 0 }],
+])('a search %s that explores one state for all that are alike', (_, setting) => {
+  beforeEach(() => setForTest(loop, setting))
+
+  it('finds the orbits that brute force finds, and judges as the reference explorer does', () => {
+    everyModel(false, (drawn, reference) =>
+      expectRight(drawn, reference, check(drawn.model, { symmetry: true, maxViolations: Number.POSITIVE_INFINITY })),
+    )
+  })
+
+  it('refuses a model that names a process, or is right about it', () => {
+    const seen = { refused: 0, right: 0 }
+    everyModel(true, (drawn, reference) => {
+      const result = attempt(drawn)
+      if (result === null) seen.refused++
+      else {
+        expectRight(drawn, reference, result)
+        seen.right++
+      }
+    })
+    expect(Math.min(seen.refused, seen.right)).toBeGreaterThan(0)
+  })
+})
+
+function everyModel(slips: boolean, test: (drawn: RandomSymmetricModel, reference: ReferenceResult) => void): void {
+  fc.assert(
+    fc.property(randomSymmetricModel(slips), (drawn) => {
+      const reference = referenceExplore(program(drawn.model), statesMax)
+      fc.pre(reference.complete)
+      test(drawn, reference)
+    }),
+    { seed, numRuns: effort(50) },
+  )
+}
+
+/** `null` where the model was refused as not symmetric. */
+function attempt({ model }: RandomSymmetricModel): CheckResult | null {
+  try {
+    return check(model, { symmetry: true, maxViolations: Number.POSITIVE_INFINITY })
+  } catch (error) {
+    if (isUserError(error) && error.message.startsWith('symmetry')) return null
+    throw error
+  }
+}
+
+function expectRight({ model, lists }: RandomSymmetricModel, reference: ReferenceResult, result: CheckResult): void {
+  const p = program(model)
+  const permutations = permutationsOf(lists)
+  const orbits = new Set([...reference.states.values()].map((state) => orbitOf(p, state, permutations)))
+  expect(result.symmetry).toEqual({ orbits: orbits.size, states: reference.distinct })
+  expect(result.depth).toBe(reference.depth)
+  for (const [name, { depth, trace, verdict, kind, message, part }] of Object.entries(result.properties)) {
+    expect([name, depth]).toEqual([name, reference.found[name]?.depth ?? null])
+    if (kind !== 'sometimes') expect(verdict).toBe(depth === null ? 'holds' : 'violated')
+    if (trace === null) continue
+    expect(trace.steps).toHaveLength((depth as number) - 1)
+    expect(replay(p, trace).findings).toContainEqual({ property: name, kind, part, message })
+  }
+}

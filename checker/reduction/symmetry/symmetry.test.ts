@@ -1,0 +1,217 @@
+/** Symmetry as a model declares it: what it saves, and what is refused where it is not there. */
+import { describe, expect, it } from 'vitest'
+import { isUserError } from '../../../core/errors.ts'
+import { check } from '../../check.ts'
+import type { CheckOptions } from '../../strategies/check-options.ts'
+import { defineModel } from '../../define-model.ts'
+import type { Model } from '../../language/model.ts'
+import { monitor } from '../../language/monitors.ts'
+import { program } from '../../language/program.ts'
+import { anyOf, cell, cells, type Id, ids, set } from '../../language/slots.ts'
+import { type Names, perId } from '../../language/symmetry.ts'
+import { replay } from '../../testing/replay.ts'
+import { setForTest } from '../../testing/settings.ts'
+import { tuning } from './transpositions.ts'
+
+interface Changes {
+  readonly ids?: unknown
+  readonly names?: Readonly<Record<string, Names>>
+  /** Who may take the lock. */
+  readonly mayTake?: (id: Id) => boolean
+  readonly starts?: (id: Id) => number
+  readonly first?: (holder: Id | null, waits: readonly number[]) => boolean
+  readonly inside?: (waits: readonly number[]) => boolean
+  readonly done?: (waits: readonly number[]) => boolean
+}
+
+/** Four clients get a lock in turn; each asks once, and who has had it is noted. */
+function lock(changes: Changes = {}): Model {
+  const { ids: given = ids(4), names = {}, mayTake = () => true, starts = () => 0 } = changes
+  const { first = () => true, inside = () => true, done = () => true } = changes
+  return defineModel({
+    name: 'lock',
+    about: '',
+    state: () => ({
+      waits: cells(4, starts),
+      holder: cell<Id | null>(null),
+      served: cell<Id[]>([]),
+      asked: set<{ by: Id }>(),
+      watch: monitor({ name: 'watch', initial: 0, events: { see: (_: number, id: number) => id }, questions: {} }),
+    }),
+    symmetry: () => ({ ids: given as Id[], in: { waits: perId(), holder: 'id', served: 'id', asked: { by: 'id' }, ...names } }),
+    boundary: (s) => inside([...s.waits]),
+    done: (s) => done([...s.waits]),
+    actions: (on) => ({
+      ask: on.action({
+        each: ids(4),
+        when: (s, i) => s.waits[i] === 0,
+        then: (s, i) => {
+          s.waits[i] = 1
+          s.asked.add({ by: i })
+        },
+      }),
+      take: on.action({
+        over: (s) => s.asked,
+        when: (s, { by }) => s.holder === null && !s.served.includes(by) && mayTake(by),
+        then: (s, { by }) => {
+          s.holder = by
+          s.served.push(by)
+        },
+      }),
+      free: on.action({
+        when: (s) => s.holder !== null,
+        then: (s) => {
+          s.holder = null
+        },
+      }),
+    }),
+    properties: (on) => ({
+      first: on.always((s) => first(s.holder, [...s.waits])),
+      allServed: on.sometimes((s) => s.served.length === 4),
+    }),
+  })
+}
+
+const symmetric = (model: Model, options: CheckOptions = {}) => check(model, { symmetry: true, ...options })
+
+function refusal(run: () => unknown): string {
+  try {
+    run()
+  } catch (error) {
+    if (isUserError(error)) return error.message
+    throw error
+  }
+  return 'accepted'
+}
+
+describe('symmetry', () => {
+  it('is not denied where a limit leaves some initial states out', () => {
+    const coins = defineModel({
+      name: 'coins',
+      about: '',
+      state: () => ({ side: cells(3, anyOf([0, 1])) }),
+      symmetry: () => ({ ids: ids(3), in: { side: perId() } }),
+      actions: (on) => ({ look: on.action({ then: () => {} }) }),
+      properties: (on) => ({ flat: on.always('no coin is on its edge', (s) => s.side.every((side) => side < 2)) }),
+    })
+    expect(symmetric(coins, { maxStates: 1 })).toMatchObject({ verdict: 'inconclusive', limit: 'states' })
+  })
+
+  it('leaves one state of each orbit to be explored, and tells how many there are', () => {
+    const [whole, reduced] = [check(lock()), symmetric(lock())]
+    expect(whole.symmetry).toBeNull()
+    expect(reduced.symmetry).toEqual({ orbits: reduced.distinct, states: whole.distinct })
+    // Of 0 to 4 clients that have asked, some were served, and the last one still has the lock, or not.
+    expect(reduced.distinct).toBe(1 + 3 + 5 + 7 + 9)
+    expect([reduced.verdict, reduced.depth]).toEqual([whole.verdict, whole.depth])
+  })
+
+  it('finds counterexamples that are as short as ever, and paths of the model', () => {
+    const model = lock({ first: (holder, waits) => holder === null || waits.filter((one) => one === 1).length < 3 })
+    const [whole, reduced] = [check(model), symmetric(model)]
+    expect(reduced.properties['first']).toMatchObject({ verdict: 'violated', depth: whole.properties['first']?.depth })
+    const trace = reduced.violations[0]?.trace
+    expect(trace && replay(program(model), trace).findings).toHaveLength(1)
+  })
+
+  it('lets processes be exchanged with those of their own list only', () => {
+    const model = lock({ ids: [ids(2), ids(2, 2)], mayTake: (id) => id > 1 })
+    expect(symmetric(model).symmetry?.states).toBe(check(model).distinct)
+  })
+
+  it.each<[string, string, Changes]>([
+    ['a property', 'property first is not the same after 0 and 1', { first: (holder) => holder !== 1 }],
+    ['a boundary', 'boundary is not the same after 1 and 2', { inside: ([, , third]) => third === 0 }],
+    ['`done`', 'done is not the same after 2 and 3', { done: (waits) => waits[3] === 0 }],
+    ['an action', 'action take is not the same after 0 and 1', { mayTake: (id) => id !== 0 }],
+    ['the start', 'it starts with other values of waits[0] after 0 and 1', { starts: (id) => (id === 0 ? 1 : 0) }],
+    ['a slot that holds numbers which are not declared', 'action take is not the same', { names: { holder: {} } }],
+    ['a list that is in another order than declared', 'action take is not the same', { names: { served: 'ids' } }],
+    ['a family that has no member for a process', 'waits has no member for each process', { names: { waits: perId({}, 1) } }],
+    ['a monitor', 'slot watch is a watch, in which processes cannot be exchanged', { names: { watch: 'id' } }],
+    ['a slot that is not there', 'unknown slot "hodler"; did you mean "holder"', { names: { hodler: 'id' } }],
+    ['what nobody can read', `holder is "idd"; say 'id', 'ids', perId(...) or { field: ... }`, { names: { holder: 'idd' as 'id' } }],
+    ['a process that is there twice', 'ids has 1; each process must be there once', { ids: [0, 1, 1] }],
+    ['ids that are no list', 'ids is a number; it must be a list', { ids: 4 }],
+  ])('is refused where it is not that of %s', (_, message, changes) => {
+    const told = refusal(() => symmetric(lock(changes)))
+    expect(told).toContain(message)
+    expect(told).toMatch(/^symmetry[^\n]*$/)
+  })
+
+  it.each([
+    ['an action that only some processes have', 'action go', 2],
+    ['a property that looks further in some states', 'property good', 0],
+    ['a boundary that cuts one of them off', 'boundary', 3],
+  ])('is refused for %s, though the explored states do not show it', (_, named, going) => {
+    const model = defineModel({
+      name: 'hidden',
+      about: '',
+      state: () => ({ at: cells(3, 0), isLate: cell(false as boolean) }),
+      symmetry: () => ({ ids: ids(3), in: { at: perId() } }),
+      actions: (on) => ({
+        // The last process is found first, and its state stands for those of the others.
+        begin: on.action({
+          each: ids(3).reverse(),
+          when: (s) => s.at.every((at) => at === 0),
+          then: (s, i) => {
+            s.at[i] = 1
+          },
+        }),
+        go: on.action({
+          each: ids(going),
+          when: (s, i) => s.at[i] === 1,
+          then: (s, i) => {
+            s.at[i] = 2
+          },
+        }),
+        wait: on.action({
+          then: (s) => {
+            s.isLate = true
+          },
+        }),
+      }),
+      boundary: (s) => going < 3 || s.at[2] !== 2,
+      properties: (on) => ({ good: on.always((s) => (going > 0 ? !s.at.includes(2) : s.at[0] !== 1 || !s.isLate)) }),
+    })
+    expect(check(model).verdict).toBe('violated')
+    expect(refusal(() => symmetric(model))).toContain(`${named} is not the same after`)
+  })
+
+  it('is refused where exchanging twice changes something', () => {
+    const model = defineModel({
+      name: 'order',
+      about: '',
+      state: () => ({ order: cell([2, 0, 1]) }),
+      symmetry: () => ({ ids: ids(3), in: { order: 'ids' } }),
+      actions: () => ({}),
+      properties: () => ({}),
+    })
+    expect(refusal(() => symmetric(model))).toContain('order can be [2,0,1], which is not the same after 0 and 1 were exchanged twice')
+  })
+
+  it('is refused where one state stands for too many to be compared', () => {
+    setForTest(tuning, { othersMax: 10 })
+    expect(refusal(() => symmetric(lock()))).toMatch(/^symmetry: processes can be exchanged in more than 10 ways[^\n]*$/)
+  })
+
+  it('is refused with what it cannot be combined with', () => {
+    const live = defineModel({
+      name: 'live',
+      about: '',
+      state: () => ({ went: set<Id>() }),
+      symmetry: () => ({ ids: ids(2), in: { went: 'id' } }),
+      actions: (on) => ({ go: on.action({ each: ids(2), fair: 'weak', then: (s, i) => s.went.add(i) }) }),
+      properties: (on) => ({
+        ends: on.eventually('all arrive', (s) => s.went.size === 2),
+        some: on.sometimes((s) => s.went.size === 1),
+      }),
+    })
+    expect(refusal(() => symmetric(live))).toMatch(/^symmetry cannot decide ends of model live: [^\n]*$/)
+    expect(symmetric(live, { properties: ['some'] }).verdict).toBe('holds')
+    for (const strategy of ['dfs', 'random', 'pct'] as const)
+      expect(refusal(() => symmetric(lock(), { strategy }))).toBe(`symmetry needs the strategy bfs, not ${strategy}`)
+    const plain = defineModel({ name: 'plain', about: '', state: () => ({ n: cell(0) }), actions: () => ({}), properties: () => ({}) })
+    expect(refusal(() => symmetric(plain))).toContain('model plain declares no `symmetry`')
+  })
+})

@@ -1,0 +1,54 @@
+/** What a model says that states are alike by, as the form of a state: a number for each part of it. */
+import { badModel } from '../../core/errors.ts'
+import { getOrMake } from '../../core/get-or-make.ts'
+import type { Likeness } from '../language/model.ts'
+import type { Boundary } from '../engine/boundary.ts'
+import type { Forms } from '../store/canonical-set.ts'
+import { StateLayout } from '../store/layout.ts'
+import type { Machine } from '../engine/machine.ts'
+
+/** Numbers what a part is in states. */
+interface Part {
+  readonly of: (state: Int32Array) => number
+  readonly size: () => number
+}
+
+export class LikenessForms implements Forms {
+  readonly layout: StateLayout
+  readonly size = 1
+  readonly #parts: readonly Part[]
+  readonly #form: Int32Array
+
+  constructor(machine: Machine, boundary: Boundary | null, { name, parts }: Likeness) {
+    const asked = parts.map((part) => {
+      if (typeof part === 'string') return slotNamed(machine, part, name)
+      const value = machine.predicate(name, () => part(machine.view))
+      return numbered((state) => value.ask(state))
+    })
+    this.#parts = boundary === null ? asked : [...asked, numbered((state) => placeOf(boundary, state))]
+    this.#form = new Int32Array(this.#parts.length)
+    this.layout = new StateLayout({ familyOf: [...this.#parts.keys()], sizes: () => this.#parts.map(({ size }) => size()) })
+  }
+
+  formOf(state: Int32Array): Int32Array {
+    for (let i = 0; i < this.#form.length; i++) this.#form[i] = (this.#parts[i] as Part).of(state)
+    return this.#form
+  }
+}
+
+function slotNamed({ program, values }: Machine, wanted: string, likeness: string): Part {
+  const slot = program.shape.slots.findIndex(({ name }) => name === wanted)
+  if (slot < 0) throw badModel(`${likeness} of model ${program.model.name} names ${wanted}, which is no slot of its state`)
+  return { of: (state) => state[slot] as number, size: () => values.sizeOf(slot) }
+}
+
+function numbered(of: (state: Int32Array) => unknown): Part {
+  const numbers = new Map<unknown, number>()
+  return { of: (state) => getOrMake(numbers, of(state), () => numbers.size), size: () => numbers.size }
+}
+
+/** No state beyond the boundary is like another: each that is kept violates something, which has to be told of it. */
+function placeOf(boundary: Boundary, state: Int32Array): string {
+  if (boundary.isInside(state)) return 'inside'
+  return boundary.ask(state) ? state.join() : 'left out'
+}

@@ -1,0 +1,77 @@
+import { expect, it } from 'vitest'
+import { cell, cells, check, defineModel, ids, perId } from '../index.ts'
+import { checkInParts, foundIn, KeptSearch } from '../testing/kept-search.ts'
+import { setForTest } from '../testing/settings.ts'
+import { tuning } from '../wasm/tuning.ts'
+import { paging } from './page-cache.ts'
+
+/** No part of its states comes again in others, and they get wider as the search goes on. */
+const mirrored = (copies: number, most: number) =>
+  defineModel({
+    name: 'mirrored',
+    about: 'Four counters, each with copies',
+    state: () => ({ counters: cells(4 * (1 + copies), 0) }),
+    actions: (on) => ({
+      count: on.action({
+        each: ids(4),
+        then: (s, i) => {
+          const next = (s.counters[i] + 1) % most
+          for (const copy of ids(1 + copies)) s.counters[4 * copy + i] = next
+        },
+      }),
+    }),
+    properties: (is) => ({ full: is.sometimes((s) => s.counters[0] === most - 1 && s.counters[1] === most - 1) }),
+  })
+
+it.each([
+  ['narrow', 0],
+  ['wide', 3],
+  ['too wide for the compiled loop', 7],
+])('states on a disk that are %s take at most 8 bytes each', (_, copies) => {
+  const { verdict, distinct, generated, bytesPerState } = check(mirrored(copies, 38), { journal: new KeptSearch(true) })
+  expect([verdict, distinct, generated]).toEqual(['holds', 38 ** 4, 4 * 38 ** 4 + 1])
+  expect(bytesPerState).toBeLessThanOrEqual(8)
+})
+
+it('a search of such states goes on to the same counts and the same trace', () => {
+  const model = mirrored(7, 24)
+  expect(foundIn(checkInParts(model, {}, [30_000, 200_000], true))).toEqual(foundIn(check(model)))
+})
+
+it('states that threads have shared leave the memory once they take too much of it', () => {
+  setForTest(tuning, { threadsMax: 2, sharedBytesMax: 2 ** 23 })
+  const model = mirrored(0, 38)
+  const alone = foundIn(check(model))
+  const shared = check(model, { workers: 2, journal: new KeptSearch(true) })
+  expect(foundIn(shared)).toEqual({ ...alone, workers: 2 })
+  expect(shared.bytesPerState).toBeLessThanOrEqual(8)
+  // Ended once before they leave, and once after.
+  expect(foundIn(checkInParts(model, { workers: 2 }, [200_000, 900_000], true))).toEqual(alone)
+})
+
+it('orbits of more processes than the compiled loop can exchange take at most 8 bytes each', () => {
+  setForTest(tuning, { windowStates: 2 ** 10 })
+  setForTest(paging, { pages: 64 })
+  const model = defineModel({
+    name: 'counters',
+    about: 'Six counters that are alike',
+    state: () => ({ counters: cells(6, 0), sum: cell(0) }),
+    symmetry: () => ({ ids: ids(6), in: { counters: perId() } }),
+    actions: (on) => ({
+      count: on.action({
+        each: ids(6),
+        when: (s, i) => s.counters[i] < 23,
+        then: (s, i) => {
+          s.counters[i] += 1
+          s.sum += 1
+        },
+      }),
+    }),
+    properties: (is) => ({ full: is.sometimes((s) => s.sum === 6 * 23) }),
+  })
+  const { symmetry, bytesPerState, properties } = checkInParts(model, { symmetry: true }, [50_000], true)
+  // 29 choose 6: the multisets of six of 24 values.
+  expect(symmetry).toEqual({ orbits: 475_020, states: 24 ** 6 })
+  expect(properties['full']?.trace?.steps).toHaveLength(6 * 23)
+  expect(bytesPerState).toBeLessThanOrEqual(8)
+})

@@ -1,0 +1,64 @@
+import { afterEach, expect, it, vi } from 'vitest'
+import { hashPair } from '../../core/pair-table.ts'
+import { seeded } from '../../core/random.ts'
+import { setForTest } from '../testing/settings.ts'
+import { KeptIndex } from './fingerprint-index.ts'
+import { paging } from './page-cache.ts'
+
+vi.mock('../../core/pair-table.ts', { spy: true })
+afterEach(() => {
+  vi.mocked(hashPair).mockReset()
+})
+
+/** Puts random states into an index and into a map. Returns the index, and how often the two differed. */
+function filled(words: number, values: number, count: number, pages = 4): { index: KeptIndex; wrong: number } {
+  setForTest(paging, { states: 8, pages })
+  const random = seeded(words)
+  const all: number[] = []
+  const numbers = new Map<string, number>()
+  let stored = 0
+  // As a store does at the end of a block, it reads fewer than it is asked for.
+  const read = (from: number, to: Int32Array): number => {
+    const some = Math.min(to.length / words, 1 + random(500), stored - from)
+    if (some <= 0) throw new Error(`state ${from} is not stored`)
+    to.set(all.slice(from * words, (from + some) * words))
+    return some
+  }
+  let index = new KeptIndex(words, 0, read, () => {}, null)
+  let wrong = 0
+  const got = new Int32Array(words)
+  for (let i = 0; i < count; i++) {
+    const state = Int32Array.from({ length: words }, () => random(values) - 1)
+    const key = state.join()
+    if (index.find(state, 0) !== (numbers.get(key) ?? -1)) wrong++
+    if (!numbers.has(key)) {
+      numbers.set(key, numbers.size)
+      all.push(...state)
+    }
+    if (index.put(state, 0) !== numbers.get(key)) wrong++
+    const any = random(numbers.size)
+    index.states.get(any, got)
+    if (numbers.get(got.join()) !== any) wrong++
+    if (random(300) > 0) continue
+    stored = numbers.size
+    if (random(20) > 0) index.states.forgetRecent()
+    else index = new KeptIndex(words, stored, read, () => {}, index)
+  }
+  return { index, wrong }
+}
+
+it.each([
+  [2, 300, 4],
+  [7, 5, 2 ** 16],
+])('an index numbers states of %i words as a map does, while it grows', (words, values, pages) => {
+  const { index, wrong } = filled(words, values, 70_000, pages)
+  expect(wrong).toBe(0)
+  expect(index.size).toBeGreaterThan(40_000)
+})
+
+it('it tells states apart whose hashes are the same', () => {
+  vi.mocked(hashPair).mockImplementation((left) => -1 - (left & 3))
+  const { index, wrong } = filled(3, 8, 2000)
+  expect(wrong).toBe(0)
+  expect(index.size).toBeGreaterThan(400)
+})

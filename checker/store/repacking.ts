@@ -1,0 +1,34 @@
+/** Turns states as one layout has packed them into those of another, without looking at each slot: most of these move together. */
+import type { StateLayout } from './layout.ts'
+
+export class Repacking {
+  /** Some bits of a word that move together: the word, which bits, the word they move to, and how far up. */
+  readonly #moves: readonly { readonly from: number; mask: number; readonly to: number; readonly up: number }[]
+  readonly #words: readonly [from: number, to: number]
+
+  constructor(before: StateLayout, after: StateLayout) {
+    const moves = new Map<string, { from: number; mask: number; to: number; up: number }>()
+    for (const [slot, from] of before.wordOf.entries()) {
+      const shift = before.shiftOf[slot] as number
+      const [to, up] = [after.wordOf[slot] as number, (after.shiftOf[slot] as number) - shift]
+      const key = `${from} ${to} ${up}`
+      const move = moves.get(key) ?? { from, mask: 0, to, up }
+      move.mask |= (before.maskOf[slot] as number) << shift
+      moves.set(key, move)
+    }
+    this.#moves = [...moves.values()]
+    this.#words = [before.words, after.words]
+  }
+
+  /** Repacks all states of an array. */
+  repack(states: Int32Array, to: Int32Array): void {
+    const [before, after] = this.#words
+    to.fill(0, 0, (states.length / before) * after)
+    for (const { from, mask, to: word, up } of this.#moves) {
+      for (let at = from, next = word; at < states.length; at += before, next += after) {
+        const bits = (states[at] as number) & mask
+        to[next] = (to[next] as number) | (up < 0 ? bits >>> -up : bits << up)
+      }
+    }
+  }
+}

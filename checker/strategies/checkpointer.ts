@@ -1,0 +1,110 @@
+/**
+ * What a breadth-first search needs to be gone on with in another process: its states as they were found, level by level, and what it had come to
+ * at the end of a level. Where this is kept is up to whoever gives the search a journal. Where the states can be read back, they need not stay in memory.
+ */
+
+import { isOutOfMemory } from '../../core/budget.ts'
+import { clock } from '../../core/clock.ts'
+import { badOption } from '../../core/errors.ts'
+import type { Space } from '../engine/space.ts'
+import type { Program } from '../language/program.ts'
+import { isLiveness } from '../language/properties.ts'
+import type { Checkpoint, Journal, SavedFound } from '../search/checkpoint.ts'
+import type { Found } from '../search/findings.ts'
+import type { PerState, Search } from '../search/search.ts'
+import { StateBlocks } from './state-blocks.ts'
+
+/** Whether states can stay in a journal. Liveness is decided on a graph of all of them, which takes more memory than they do. */
+export function canLeaveStates({ properties }: Program): boolean {
+  return ![...properties.values()].some(isLiveness)
+}
+
+/** Tests set this to 0, to have each level saved. */
+export const saving: { everyMs: number } = { everyMs: 2000 }
+
+/** Writes a search into its journal, and reads it back. */
+export class JournalRecorder {
+  readonly states: StateBlocks
+  readonly #search: Search
+  readonly #journal: Journal
+  /** When it was saved last. A search that begins is saved at once, so that there is something to go on with. */
+  #last: number = Number.NEGATIVE_INFINITY
+
+  constructor(search: Search, journal: Journal, parents: PerState) {
+    this.states = new StateBlocks(search.space, parents, journal.store)
+    this.#search = search
+    this.#journal = journal
+  }
+
+  get isDue(): boolean {
+    return clock.now() - this.#last >= saving.everyMs
+  }
+
+  /** Brings a search that has not begun to where the journal ends. `leave` has the states stay there, and says whether that is possible. */
+  restore({ checkpoint, states }: NonNullable<Journal['saved']>, leave: () => boolean): void {
+    try {
+      this.states.restore(states, leave)
+    } catch (error) {
+      if (!isOutOfMemory(error)) throw error
+      throw badOption('the saved states need more memory than the search may take; raise the limit on memory, or go on where there is more')
+    }
+    this.#last = clock.now()
+    restoreCounts(this.#search, checkpoint)
+  }
+
+  save(at: Pick<Checkpoint, 'levels' | 'generated' | 'terminal'>): void {
+    const { space, findings } = this.#search
+    const { machine } = space
+    const saved = (found: Found): SavedFound => {
+      const { state, instance } = found.place
+      return { ...found, nth: instance === undefined ? null : stepsOf(space, state).indexOf(instance) }
+    }
+    this.#journal.save(this.states.takeNew(), {
+      ...at,
+      outside: space.cut,
+      edge: space.edge,
+      startsOutside: space.startsOutside,
+      enabled: [...space.enabled],
+      taken: [...space.takenPerAction()],
+      effective: [...machine.successors.entries.effective],
+      fairSteps: machine.actions.fairSteps,
+      modelRuns: machine.memo.runs,
+      findings: {
+        statesThen: findings.statesThen,
+        violations: findings.violations.map(saved),
+        first: [...findings.first.values()].map(saved),
+      },
+    })
+    this.states.leaveParents()
+    this.#last = clock.now()
+  }
+}
+
+function restoreCounts(search: Search, checkpoint: Checkpoint): void {
+  const { space, findings } = search
+  const { machine } = space
+  space.cut = checkpoint.outside
+  space.edge = checkpoint.edge
+  space.startsOutside = checkpoint.startsOutside
+  space.enabled.set(checkpoint.enabled)
+  space.taken.set(checkpoint.taken)
+  for (const action of checkpoint.effective) machine.successors.entries.effective.add(action)
+  // Liveness is decided by all of them.
+  for (const { action, args } of checkpoint.fairSteps) machine.actions.unitOf(action, args)
+  findings.statesThen = checkpoint.findings.statesThen
+  // Those that found no room among the violations find none now.
+  for (const saved of [...checkpoint.findings.violations, ...checkpoint.findings.first]) findings.add(found(search, saved))
+  machine.memo.runs = checkpoint.modelRuns
+}
+
+function found({ space }: Search, { nth, ...saved }: SavedFound): Found {
+  if (nth === null) return saved
+  const { state } = saved.place
+  return { ...saved, place: { state, instance: stepsOf(space, state)[nth] as number } }
+}
+
+/** The instances of all steps from a state, in the model's order. */
+function stepsOf(space: Space, state: number): Int32Array {
+  space.load(state)
+  return space.instances.subarray(0, space.revisit())
+}

@@ -1,0 +1,63 @@
+/** Which slots still grow where a search ends at a limit: in a space without an end, those are why. */
+import type { Json } from '../../core/json.ts'
+import type { Space } from '../engine/space.ts'
+
+/** Fewer values than these show nothing. */
+const valuesMin = 8
+const samplesMax = 4000
+
+/** Slots or families that had larger values in the last fifth of the states than ever before, those with the most values first. */
+export function growingSlots(space: Space): string[] {
+  const { machine, table } = space
+  const sizes = machine.values.sizes()
+  // Values are numbered as they appear.
+  const known = machine.values.families.map(() => 0)
+  for (const state of samples(0, Math.floor(0.8 * table.size))) {
+    const values = space.peek(state)
+    for (const [slot, family] of machine.values.familyOf.entries())
+      known[family] = Math.max(known[family] as number, (values[slot] as number) + 1)
+  }
+  return machine.values.families
+    .map((name, family) => ({ name, family, size: sizes[family] as number }))
+    .filter(({ family, size }) => {
+      const slot = machine.values.familyOf.indexOf(family)
+      const largest = (ids: readonly number[]): number =>
+        ids.reduce((most, id) => Math.max(most, extent(machine.values.valueOf(slot, id))), 0)
+      const before = known[family] as number
+      return size >= valuesMin && largest(samples(before, size)) > largest(samples(0, before))
+    })
+    .sort((a, b) => b.size - a.size)
+    .map(({ name }) => name)
+}
+
+/** Names them while a search runs. A look takes up to some 40 ms, so there are few, and none in a short search. */
+export class GrowthWatch {
+  readonly #space: Space
+  #names: readonly string[] = []
+  #next = 10
+
+  constructor(space: Space) {
+    this.#space = space
+  }
+
+  /** @param seconds since the search began */
+  at(seconds: number): readonly string[] {
+    if (seconds < this.#next) return this.#names
+    this.#names = growingSlots(this.#space)
+    this.#next = 2 * seconds
+    return this.#names
+  }
+}
+
+function samples(from: number, to: number): number[] {
+  const step = Math.max(1, Math.ceil((to - from) / samplesMax))
+  return Array.from({ length: Math.ceil((to - from) / step) }, (_, i) => from + i * step)
+}
+
+/** How large a value is: numbers and lengths, added up. */
+function extent(value: Json): number {
+  if (typeof value === 'number') return Math.abs(value)
+  if (typeof value === 'string') return value.length
+  if (typeof value !== 'object' || value === null) return 0
+  return Object.values(value).reduce<number>((sum, member: Json) => sum + 1 + extent(member), 0)
+}

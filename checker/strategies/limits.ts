@@ -1,0 +1,64 @@
+/** Limits on a search, and the clock and memory they are held against. Reaching one is an honest end, not an error. */
+
+import { totalmem } from 'node:os'
+import { constrainedMemory, memoryUsage } from 'node:process'
+import { getHeapStatistics } from 'node:v8'
+import { Budget } from '../../core/budget.ts'
+import { clock } from '../../core/clock.ts'
+import { UserError } from '../../core/errors.ts'
+import type { CheckOptions } from './check-options.ts'
+import type { SearchLimits } from '../search/search.ts'
+
+/** @throws UserError `bad-option` */
+export function limits(options: CheckOptions): SearchLimits {
+  const started = clock.now() - (options.walked?.ms ?? 0)
+  const maxStates = whole('maxStates', options.maxStates, 1)
+  const maxDepth = whole('maxDepth', options.maxDepth, 0)
+  const maxViolations = whole('maxViolations', options.maxViolations ?? 1, 1)
+  const timeMs = positive('timeMs', options.timeMs)
+  const memoryMax = memoryLimit(options)
+  const budget = new Budget({ seconds: (started + timeMs - clock.now()) / 1000, megabytes: memoryMax / 2 ** 20 })
+  return {
+    maxStates,
+    maxDepth,
+    maxViolations,
+    seconds: () => (clock.now() - started) / 1000,
+    memoryMax,
+    memoryBytes: () => memoryUsage.rss(),
+    exceeded: () => {
+      if (options.signal?.aborted) return 'interrupted'
+      if (budget.exhausted() !== null) return 'time'
+      const heap = getHeapStatistics()
+      // A small heap fills up between two looks at it.
+      const spare = Math.max(0.1 * heap.heap_size_limit, 128 * 2 ** 20)
+      if (memoryUsage.rss() > budget.bytes || heap.used_heap_size > heap.heap_size_limit - spare) return 'memory'
+      return null
+    },
+    reserve: (bytes) => {
+      // Small tables are not worth a system call each.
+      if (bytes > 1 << 22) budget.requireBytes(memoryUsage.rss() + bytes)
+    },
+  }
+}
+
+/** How many bytes of memory a check may take. */
+export function memoryLimit({ memoryBytes }: CheckOptions): number {
+  return Math.min(positive('memoryBytes', memoryBytes), 0.9 * availableMemory())
+}
+
+function availableMemory(): number {
+  const constrained = constrainedMemory()
+  return constrained ? Math.min(constrained, totalmem()) : totalmem()
+}
+
+function whole(name: string, value: number | undefined, least: number): number {
+  if (value === undefined) return Number.POSITIVE_INFINITY
+  if (value === Number.POSITIVE_INFINITY || (Number.isInteger(value) && value >= least)) return value
+  throw new UserError('bad-option', `${name} must be a whole number of at least ${least}, not ${value}`)
+}
+
+function positive(name: string, value: number | undefined): number {
+  if (value === undefined) return Number.POSITIVE_INFINITY
+  if (value > 0) return value
+  throw new UserError('bad-option', `${name} must be greater than 0, not ${value}`)
+}

@@ -1,0 +1,23 @@
+/** The states of a search that has no journal, held in memory as a journal would hold them. */
+import type { JournalStates, JournalStore } from '../search/checkpoint.ts'
+
+export class HeldStates implements JournalStore {
+  bytes = 0
+  protected readonly blocks: JournalStates[] = []
+
+  add(states: JournalStates): void {
+    // The machine has the values.
+    this.blocks.push({ ...states, values: [] })
+    this.bytes += states.words.byteLength + states.parents.byteLength
+  }
+
+  readWords(block: number, from: number, to: Int32Array): void {
+    const { words, parents } = this.blocks[block] as JournalStates
+    const at = from * (words.length / parents.length)
+    to.set(words.subarray(at, at + to.length))
+  }
+
+  readParents(block: number, from: number, to: Int32Array): void {
+    to.set((this.blocks[block] as JournalStates).parents.subarray(from, from + to.length))
+  }
+}

@@ -1,0 +1,73 @@
+/** A search may run out of memory at any allocation. What it has found until then is still reported, with its traces. */
+import { afterEach, expect, it, vi } from 'vitest'
+import { LimitReached } from '../../core/budget.ts'
+import { check } from '../check.ts'
+import { tuning } from '../wasm/tuning.ts'
+import { cell, cells, defineModel, ids } from '../index.ts'
+import { byIndex, KeptSearch } from '../testing/kept-search.ts'
+import { setForTest } from '../testing/settings.ts'
+import * as limiting from './limits.ts'
+
+const { limits } = limiting
+
+function refuseAfter(allocations: number): void {
+  let left = allocations
+  const reserve = (): void => {
+    if (left-- <= 0) throw new LimitReached('memory')
+  }
+  vi.spyOn(limiting, 'limits').mockImplementation((options) => ({ ...limits(options), reserve }))
+}
+
+afterEach(() => {
+  vi.restoreAllMocks()
+})
+
+/** Nearly all successors are new, so that threads that work ahead fill the index beyond where it should have grown. */
+const words = defineModel({
+  name: 'words',
+  about: 'Words of four letters, written one letter at a time',
+  state: () => ({ letters: cells(4, 0), length: cell(0) }),
+  actions: (on) => ({
+    write: on.action({
+      each: ids(24),
+      when: (s) => s.length < 4,
+      then: (s, letter) => {
+        s.letters[s.length] = letter
+        s.length += 1
+      },
+    }),
+  }),
+  properties: (is) => ({ begins: is.sometimes((s) => s.length === 1) }),
+})
+
+const compiled = { from: 100, statesPerList: 0 }
+
+it.each([
+  ['in JavaScript', { from: Number.POSITIVE_INFINITY }, () => ({})],
+  ['by the compiled loop', compiled, () => ({})],
+  ['that leaves its states in a journal', { ...compiled, windowStates: 1 }, () => ({ journal: new KeptSearch(true) })],
+  ['that knows them by an index', { ...compiled, ...byIndex }, () => ({ journal: new KeptSearch(true) })],
+  ['that does so in JavaScript', { ...byIndex, from: Number.POSITIVE_INFINITY }, () => ({ journal: new KeptSearch(true) })],
+  [
+    'by threads',
+    { ...compiled, helpersFrom: 1, threadsMax: 4, roundsMin: 0, isPaced: false, isFirstAtWork: false },
+    () => ({ workers: 4 }),
+  ],
+])('reports what a search %s has found, wherever the memory ends', (_, setting, options) => {
+  setForTest(tuning, setting)
+  const results = []
+  while (results.at(-1)?.limit !== 'states') {
+    refuseAfter(results.length)
+    results.push(check(words, { workers: 1, maxStates: 130_000, ...options() }))
+  }
+  const cutShort = results.filter(({ limit, distinct }) => limit === 'memory' && distinct > 100)
+  expect(cutShort.length).toBeGreaterThan(3)
+  for (const { verdict, properties } of cutShort) expect([verdict, properties['begins']?.trace?.steps.length]).toEqual(['inconclusive', 1])
+})
+
+it('says so where there is no memory for the states that were saved', () => {
+  const journal = new KeptSearch(true)
+  check(words, { journal })
+  refuseAfter(0)
+  expect(() => check(words, { journal })).toThrow('the saved states need more memory than the search may take')
+})

@@ -1,0 +1,63 @@
+/** Walks that threads have shared against the same walks by one. */
+import fc from 'fast-check'
+import omit from 'lodash/omit.js'
+import { afterEach, describe, expect, it } from 'vitest'
+import { isUserError } from '../../core/errors.ts'
+import { finish } from '../../core/in-slices.ts'
+import { effort } from '../../core/testing/effort.ts'
+import { check, walkShares } from '../check.ts'
+import type { CheckOptions } from './check-options.ts'
+import type { Model } from '../language/model.ts'
+import { program } from '../language/program.ts'
+import { randomModel } from '../testing/random-model.ts'
+import { canShareWalks } from './walk-batches.ts'
+import { blocks, type WalkShare } from './walks.ts'
+
+const { walks: usual } = blocks
+afterEach(() => {
+  blocks.walks = usual
+})
+
+function found(model: Model, options: CheckOptions): unknown {
+  try {
+    const result = check(model, options)
+    return omit(result, 'seconds', 'statesPerSecond', 'bytesPerState', 'stateBytes', 'memoBytes', 'modelRuns', 'workers')
+  } catch (error) {
+    if (isUserError(error)) return error.message
+    throw error
+  }
+}
+
+/** Every thread takes one block in so many, those that nobody needs included; one that meets an error has nothing to show. */
+function shared(model: Model, options: CheckOptions, threads: number): readonly (readonly WalkShare[])[] {
+  const count = Math.ceil((options.walks ?? 0) / blocks.walks)
+  return Array.from({ length: threads }, (_, thread) => {
+    const own = Array.from({ length: count }, (_, block) => block).filter((block) => block % threads === thread)
+    try {
+      return structuredClone(finish(walkShares(model, options, { next: () => own.shift() ?? null, end: () => {} })))
+    } catch (error) {
+      if (isUserError(error)) return []
+      throw error
+    }
+  })
+}
+
+describe.each(['random', 'pct'] as const)('%s', (strategy) => {
+  it.each([1, 2, 3])('finds the same where %i threads share the walks', (threads) => {
+    blocks.walks = 4
+    fc.assert(
+      fc.property(randomModel, fc.nat(), ({ model }, seed) => {
+        const options = { strategy, seed, walks: 22, maxDepth: 8 }
+        try {
+          fc.pre(canShareWalks(program(model), options))
+        } catch (error) {
+          fc.pre(!isUserError(error))
+          throw error
+        }
+        const walked = { threads: shared(model, options, threads), ms: 0 }
+        expect(found(model, { ...options, walked })).toEqual(found(model, options))
+      }),
+      { numRuns: effort(40) },
+    )
+  })
+})

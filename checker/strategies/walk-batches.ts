@@ -1,0 +1,119 @@
+/**
+ * Random walks that several threads have shared: what each has found, as plain data, and how one of them puts it together, as if it had walked
+ * all of it.
+ */
+
+import { sortBy } from '../../core/collections.ts'
+import type { CheckOptions } from './check-options.ts'
+import { Space } from '../engine/space.ts'
+import type { Program } from '../language/program.ts'
+import { isLiveness } from '../language/properties.ts'
+import type { Progress } from '../search/result.ts'
+import { Findings } from '../search/findings.ts'
+import type { Search } from '../search/search.ts'
+import { type How, traceOf } from '../search/traces.ts'
+import type { SharedWalks, WalkShare } from './walks.ts'
+import { blocks, type WalkExploration } from './walks.ts'
+
+/** Whose turn it is. */
+export interface WalkTurns {
+  /** The next block that nobody has begun; `null` where none is needed. */
+  next(): number | null
+  /** To be called where no block is needed after that one. */
+  end(): void
+}
+
+/** Whether there are walks to share, and none depends on what others have found. */
+export function canShareWalks({ properties }: Program, { strategy, walks = 0, maxStates, maxViolations = 1 }: CheckOptions): boolean {
+  const isWalking = (strategy === 'random' || strategy === 'pct') && walks > blocks.walks
+  return isWalking && maxStates === undefined && maxViolations === 1 && ![...properties.values()].some(isLiveness)
+}
+
+/** Takes walks of a search, block by block. */
+export function* shareWalks(
+  search: Search,
+  turns: WalkTurns,
+  how: How,
+  walk: (search: Search, first: number) => Generator<Progress, WalkExploration, void>,
+): Generator<Progress, WalkShare[], void> {
+  const { machine } = search.space
+  const shares: WalkShare[] = []
+  let known = machine.values.sizes().map(() => 0)
+  let runs = 0
+  for (let block = turns.next(); block !== null; block = turns.next()) {
+    const space = new Space(machine, search.limits.reserve)
+    const findings = new Findings(1, (property) => search.judge.retire(property), { space, witness: search.findings.witness })
+    const own = { ...search, space, findings }
+    let walked: WalkExploration
+    try {
+      walked = yield* walk(own, block * blocks.walks)
+    } catch {
+      // An earlier block may have a counterexample. If none has, whoever puts the shares together misses this one, walks it, and meets the error.
+      turns.end()
+      break
+    }
+    const { limit, walks, generated, depth, ends, reached } = walked
+    if (limit !== 'walks') turns.end()
+    const { layout, size } = space.table
+    const words = new Int32Array(size * layout.words)
+    for (let state = 0; state < size; state++) space.table.get(state, words.subarray(state * layout.words, (state + 1) * layout.words))
+    shares.push({
+      block,
+      walks: walks ?? 0,
+      limit: limit === 'walks' ? null : limit,
+      generated,
+      depth,
+      values: known.map((from, family) => [...machine.values.valuesOf(family, from)]),
+      bits: layout.bits,
+      words,
+      ends: [...ends],
+      found: [...findings.first.values()].map((found) => ({
+        ...found,
+        place: { state: found.place.state, trace: traceOf(found, own, null, how) },
+      })),
+      reached,
+      outside: space.cut,
+      enabled: space.enabled,
+      taken: space.taken,
+      effective: [...machine.successors.entries.effective],
+      missing: new Map(machine.memo.tracker.missing),
+      modelRuns: machine.memo.runs - runs,
+    })
+    known = machine.values.sizes()
+    runs = machine.memo.runs
+  }
+  return shares
+}
+
+/** Adds shares to a search, one after the other in the order of the walks, as far as none is missing. Their states get its numbers. */
+export function* takeShares({ space, findings }: Search, { threads }: Pick<SharedWalks, 'threads'>): Generator<WalkShare, void, void> {
+  const { machine } = space
+  const { values, memo } = machine
+  const shares = threads.flatMap((all) => {
+    const ids: number[][] = values.sizes().map(() => [])
+    return all.map((share) => ({ share, ids }))
+  })
+  const inOrder = sortBy(shares, ({ share }) => share.block)
+  for (const [block, { share, ids }] of inOrder.entries()) {
+    if (share.block !== block) return
+    for (const [family, added] of share.values.entries()) {
+      const slot = values.familyOf.indexOf(family)
+      for (const value of added) ids[family]?.push(values.intern(slot, value))
+    }
+    const layout = space.table.layout.withBits(share.bits)
+    const vector = new Int32Array(machine.slots)
+    const states: number[] = []
+    for (let at = 0; at < share.words.length; at += layout.words) {
+      layout.unpack(share.words, vector, at)
+      states.push(space.keep(vector.map((id, slot) => ids[values.familyOf[slot] as number]?.[id] as number)))
+    }
+    for (const found of share.found) findings.add({ ...found, place: { ...found.place, state: states[found.place.state] as number } })
+    space.cut += share.outside
+    for (const [action, count] of share.enabled.entries()) space.enabled[action] = (space.enabled[action] as number) + count
+    for (const [action, count] of share.taken.entries()) space.taken[action] = (space.taken[action] as number) + count
+    for (const action of share.effective) machine.successors.entries.effective.add(action)
+    for (const [name, missing] of share.missing) if (!memo.tracker.missing.has(name)) memo.tracker.missing.set(name, missing)
+    memo.runs += share.modelRuns
+    yield { ...share, ends: share.ends.map((state) => states[state] as number) }
+  }
+}

@@ -1,0 +1,303 @@
+/**
+ * Random walks from an initial state, each step chosen by a scheduler, until nothing is enabled, a violation, or the
+ * depth limit. The states on the way are stored, so that the coverage reported is of distinct ones.
+ */
+
+import { isOutOfMemory } from '../../core/budget.ts'
+import type { Json } from '../../core/json.ts'
+import { type Random, seeded } from '../../core/random.ts'
+import { outside } from '../engine/space.ts'
+import type { Missing } from '../memo/tracking.ts'
+import { isLiveness } from '../language/properties.ts'
+import { lassosAmong } from '../liveness/sampled.ts'
+import type { Guarantee, Limit, Progress } from '../search/result.ts'
+import type { Strategy, Trace } from '../language/trace.ts'
+import type { Found } from '../search/findings.ts'
+import { type Exploration, judgeTerminal, ProgressTimer, progressOf, type Search } from '../search/search.ts'
+
+/** A transition that a walk could take next. */
+export interface WalkChoice {
+  /** Where its entry stands in the machine's lists. */
+  readonly position: number
+  readonly instance: number
+  /** Messages that it takes out of the network and puts into it, as keys that name slot and content; fifo takes name only the slot. */
+  readonly takes: readonly string[]
+  readonly sends: readonly string[]
+}
+
+export interface Scheduler {
+  /** Begins a walk. */
+  start(): void
+  /** The index of the candidate to take; candidates are never empty. */
+  choose(candidates: readonly WalkChoice[]): number
+  /** What was taken, after it turned out to be possible, and whether it led the walk nowhere, back to where it has been, or on. */
+  taken(candidate: WalkChoice, led: 'nowhere' | 'back' | 'on'): void
+  guarantee(walks: number): Guarantee | null
+}
+
+/** The most that any walk has come to, which a guarantee depends on. */
+export interface Reached {
+  chains: number
+  steps: number
+  passesMessages: boolean
+  hasFallen: boolean
+}
+
+/**
+ * So many walks depend on nothing but the seed and how many were before them, so that threads can share them. With fewer, one thread is done before
+ * others would have begun. Tests set this lower.
+ */
+export const blocks: { walks: number } = { walks: 10_000 }
+
+export interface WalkSearchOptions {
+  readonly seed: number
+  /** How many walks have been taken before. */
+  readonly first?: number
+  readonly walks: number
+  /** What other threads have walked, from the first walk on, and how many they were. */
+  readonly shares: Iterable<WalkShare>
+  readonly workers: number
+  readonly maxDepth: number
+  readonly strategy: Strategy
+}
+
+export interface WalkExploration extends Exploration {
+  /** The states in which walks have ended because nothing was enabled. */
+  readonly ends: ReadonlySet<number>
+  readonly reached: Reached
+}
+
+export function* walk(
+  search: Search,
+  options: WalkSearchOptions,
+  schedulerOf: (random: Random, reached: Reached) => Scheduler,
+): Generator<Progress, WalkExploration, void> {
+  const { space, judge, findings, limits } = search
+  const { table } = space
+  const reached: Reached = { chains: 1, steps: 1, passesMessages: false, hasFallen: false }
+  let random = seeded(0)
+  let scheduler = schedulerOf(random, reached)
+  const candidatesOf = candidateReader(search)
+  const terminal = new Set<number>()
+  const pacer = new ProgressTimer()
+  let generated = 0
+  let deepest = 0
+  let walks = options.first ?? 0
+  let limit: Limit | null = null
+  const initialStates = new Set<number>()
+  const hasLiveness = [...space.machine.program.properties.values()].some(isLiveness)
+  let lassos: readonly Trace[] = []
+  const enough = (): boolean => findings.isWitnessed || findings.violations.length + lassos.length >= limits.maxViolations
+
+  const arrive = (state: number, known: number, depth: number, path: { initial: number; instances: number[] }): boolean => {
+    generated++
+    deepest = Math.max(deepest, depth)
+    if (state < known) return false
+    const found = judge.judge(space.peek(state))
+    if (found.length > 0) findings.states(found, depth, { state, walk: { initial: path.initial, instances: [...path.instances] } })
+    return findings.isWitnessed || found.some(({ kind }) => kind === 'always')
+  }
+  const pause = function* (): Generator<Progress, void, void> {
+    if (table.size > limits.maxStates) limit = 'states'
+    if (!pacer.due()) return
+    yield progressOf(search, { generated, frontier: options.walks - walks, depth: deepest })
+    limit = limits.exceeded() ?? limit
+  }
+  const oneWalk = function* (): Generator<Progress, void, void> {
+    if (walks % blocks.walks === 0) {
+      random = seeded(seedOf(options.seed) ^ Math.imul(walks / blocks.walks, 0x85ebca6b))
+      scheduler = schedulerOf(random, reached)
+    }
+    const initial = random(search.initial.length)
+    const known = table.size
+    let state = space.add(search.initial.at(initial))
+    if (state === outside) return
+    initialStates.add(state)
+    const path = { initial, instances: [] as number[] }
+    if (arrive(state, known, 1, path)) return
+    scheduler.start()
+    const been = new Set([state])
+    while (path.instances.length < options.maxDepth) {
+      yield* pause()
+      if (limit !== null) return
+      space.load(state)
+      const candidates = candidatesOf()
+      const depth = path.instances.length + 1
+      if (candidates.length === 0) {
+        terminal.add(state)
+        judgeTerminal(search, space.values, depth, { state, walk: { initial, instances: [...path.instances] } })
+        return
+      }
+      const before = table.size
+      const step = takeStep(search, scheduler, candidates)
+      if (step === null) return
+      scheduler.taken(step.candidate, step.state === state ? 'nowhere' : been.has(step.state) ? 'back' : 'on')
+      been.add(step.state)
+      path.instances.push(step.candidate.instance)
+      const failed = failuresAt(search, step.candidate.position)
+      for (const { property, message } of failed) {
+        findings.add({
+          property,
+          kind: 'step',
+          part: null,
+          message,
+          depth: depth + 1,
+          place: { state: step.state, walk: { initial, instances: [...path.instances] } },
+        })
+      }
+      state = step.state
+      if (arrive(state, before, depth + 1, path) || failed.length > 0) return
+    }
+  }
+
+  const lookForLassos = function* (): Generator<Progress, void, void> {
+    const how = { strategy: options.strategy, seed: options.seed }
+    const sampled = yield* lassosAmong(search, { initial: initialStates, depth: deepest, how })
+    lassos = sampled.lassos
+    limit ??= sampled.limit
+  }
+
+  try {
+    for (const share of options.shares) {
+      walks += share.walks
+      generated += share.generated
+      deepest = Math.max(deepest, share.depth)
+      limit ??= share.limit
+      for (const state of share.ends) terminal.add(state)
+      reached.chains = Math.max(reached.chains, share.reached.chains)
+      reached.steps = Math.max(reached.steps, share.reached.steps)
+      reached.passesMessages ||= share.reached.passesMessages
+      reached.hasFallen ||= share.reached.hasFallen
+      if (enough()) break
+      if (pacer.due()) yield progressOf(search, { generated, frontier: options.walks - walks, depth: deepest })
+    }
+    while (limit === null && search.initial.length > 0 && !enough()) {
+      if (walks >= options.walks) limit = 'walks'
+      yield* pause()
+      if (limit !== null) break
+      yield* oneWalk()
+      if (limit === null) walks++
+      // After 1, 2, 4, 8 ... walks and the last, so that all of it takes no more than twice the time of the last.
+      if (hasLiveness && limit === null && !enough() && (isPowerOfTwo(walks) || walks === options.walks)) yield* lookForLassos()
+    }
+  } catch (error) {
+    if (!isOutOfMemory(error)) throw error
+    limit = 'memory'
+  }
+  return {
+    limit,
+    generated,
+    depth: deepest,
+    levels: [],
+    terminal: terminal.size,
+    ends: terminal,
+    walks: walks - (options.first ?? 0),
+    workers: options.workers,
+    reached,
+    guarantee: scheduler.guarantee(walks),
+    parents: null,
+    parentBytes: 0,
+    lassos,
+  }
+}
+
+/** Uniform choice among the enabled transitions. */
+export function uniform(random: Random): Scheduler {
+  return { start: () => {}, choose: (candidates) => random(candidates.length), taken: () => {}, guarantee: () => null }
+}
+
+function isPowerOfTwo(count: number): boolean {
+  return Number.isInteger(Math.log2(count))
+}
+
+/** All bits of a safe integer count, though the generator takes 32. */
+function seedOf(seed: number): number {
+  return (seed | 0) ^ Math.imul(Math.floor(seed / 2 ** 32), 0x9e3779b1)
+}
+
+/** Takes the scheduler's choice; one that leads outside of the boundary is not among the choices. */
+function takeStep({ space }: Search, scheduler: Scheduler, all: readonly WalkChoice[]): { candidate: WalkChoice; state: number } | null {
+  const candidates = [...all]
+  while (candidates.length > 0) {
+    const index = scheduler.choose(candidates)
+    const candidate = candidates[index] as WalkChoice
+    const state = space.fire(candidate.position)
+    if (state === outside) {
+      candidates.splice(index, 1)
+      continue
+    }
+    const action = space.machine.actions.instances[candidate.instance]?.action as number
+    space.taken[action] = (space.taken[action] as number) + 1
+    return { candidate, state }
+  }
+  return null
+}
+
+function failuresAt({ space }: Search, position: number): readonly { property: string; message: string }[] {
+  const { entries, lists } = space.machine.successors
+  return entries.steps.failures[lists.failureAt(position)] ?? []
+}
+
+/** Reads the candidates of the current state, remembering them by successor list. */
+function candidateReader({ space }: Search): () => readonly WalkChoice[] {
+  const { machine } = space
+  const known = new Map<number, readonly WalkChoice[]>()
+  const describe = (list: number): readonly WalkChoice[] =>
+    machine.successors.lists.positions(list).map((position) => {
+      const instance = machine.successors.lists.instanceAt(position)
+      const { operations } = machine.actions.outcome(instance, space.values)
+      const [takes, sends]: [string[], string[]] = [[], []]
+      for (const [slot, id] of operations) {
+        const { name, given, kind } = machine.values.operationAt(id)
+        if (name === kind?.takes) takes.push(messageKey(slot, given))
+        if (name === kind?.sends) sends.push(messageKey(slot, given))
+      }
+      return { position, instance, takes, sends }
+    })
+  return () => {
+    machine.successors.lists.discard()
+    const enabled = new Set<number>()
+    const candidates = space.lists().flatMap((list) => {
+      const kept = machine.successors.lists.isKept(list)
+      const found = (kept ? known.get(list) : undefined) ?? describe(list)
+      if (kept) known.set(list, found)
+      return found
+    })
+    for (const { instance } of candidates) enabled.add(machine.actions.instances[instance]?.action as number)
+    for (const action of enabled) space.enabled[action] = (space.enabled[action] as number) + 1
+    return candidates
+  }
+}
+
+function messageKey(slot: number, argument: unknown): string {
+  return argument === null ? `${slot}` : `${slot} ${JSON.stringify(argument)}`
+}
+
+/** What came of a block of walks. States and values have the numbers of the thread that walked. */
+export interface WalkShare extends Pick<WalkExploration, 'generated' | 'depth'> {
+  readonly block: number
+  readonly walks: number
+  /** What ended it before all its walks were taken, if it was a limit. */
+  readonly limit: Limit | null
+  /** The values that this thread had not met before, by family. */
+  readonly values: readonly (readonly Json[])[]
+  /** How many bits each family has in a state, and the packed states. */
+  readonly bits: readonly number[]
+  readonly words: Int32Array
+  readonly ends: readonly number[]
+  readonly found: readonly Found[]
+  readonly reached: Reached
+  readonly outside: number
+  readonly enabled: Float64Array
+  readonly taken: Float64Array
+  readonly effective: readonly number[]
+  readonly missing: ReadonlyMap<string, Missing>
+  readonly modelRuns: number
+}
+
+export interface SharedWalks {
+  /** The shares of each thread, in the order in which it walked them. */
+  readonly threads: readonly (readonly WalkShare[])[]
+  /** How long that took. */
+  readonly ms: number
+}

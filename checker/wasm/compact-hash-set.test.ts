@@ -1,0 +1,49 @@
+import { expect, it } from 'vitest'
+import { seeded } from '../../core/random.ts'
+import { setForTest } from '../testing/settings.ts'
+import { StateLayout } from '../store/layout.ts'
+import { Buckets } from './compact-hash-set.ts'
+import { tuning } from './tuning.ts'
+
+type Enter = (place: number, second: number, third: number, fourth: number, isKept: number) => number
+
+/** As `enterPart` in `assembly/parts.ts`. */
+function enter({ table, parts }: Buckets, [hash = 0, second = 0, third = 0, fourth = 0]: readonly number[], isKept: boolean): boolean {
+  const place = BigInt(hash) * BigInt(parts)
+  const part = (table as unknown as { get(index: number): Enter }).get(2 * Number(place >> 32n))
+  return part(Number(BigInt.asIntN(32, place)), second, third, fourth, Number(isKept)) !== 0
+}
+
+it.each([
+  [2, [32, 20]],
+  [2, [32, 7]],
+  [3, [32, 30, 13]],
+  [4, [32, 32, 32, 25]],
+  [4, [30, 20, 32, 3]],
+])('states of %i words with %j bits stay known, and no others, while they move to more and more memories', (words, bits) => {
+  setForTest(tuning, { partBuckets: 2 ** 10 })
+  const layout = new StateLayout({ familyOf: bits.map((_, slot) => slot), sizes: () => bits.map(() => 2) }, bits)
+  expect(layout.words).toBe(words)
+  const random = seeded(words)
+  const word = (slot: number): number => random(2 ** (bits[slot] as number))
+  const buckets = new Buckets(layout, () => {}, null)
+  buckets.begin(10_000)
+  const states = new Map<string, readonly number[]>()
+  const parts = new Set<number>()
+  for (let round = 0; round < 20; round++) {
+    // So many have the same hash that some find no room.
+    const common = random(2 ** 32)
+    for (let i = 0; i < 10_000; i++) {
+      const state = [i < 500 ? common : random(2 ** 32), ...bits.slice(1).map((_, slot) => word(slot + 1))]
+      if (enter(buckets, state, true) !== states.has(state.join())) throw new Error(`${state.join()} is told wrongly`)
+      states.set(state.join(), state)
+    }
+    buckets.makeRoom(states.size + 10_000)
+    parts.add(buckets.parts)
+  }
+  expect(parts.size).toBeGreaterThan(2)
+  const all = [...states.values()]
+  expect(all.filter((state) => !enter(buckets, state, false))).toEqual([])
+  const others = all.map(([hash = 0, ...rest]) => [(hash + 1) % 2 ** 32, ...rest])
+  expect(others.filter((state) => enter(buckets, state, false) !== states.has(state.join()))).toEqual([])
+})

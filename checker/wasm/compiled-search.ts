@@ -1,0 +1,278 @@
+/**
+ * Breadth-first search by the compiled loop, round by round. Every state gets the number and the parent that the loop in JavaScript would give it.
+ *
+ * A round is a few hundred states, which are expanded and then stored. A slice is what is done before the search looks at its limits again. Several
+ * threads share a stretch: the rounds of a slice, as far as the index need not grow.
+ *
+ * Steps that lead only to states that are reached on another way, too, are skipped (sleep sets; Godefroid 1996, ch. 5). docs/engine.md says why
+ * that changes nothing.
+ */
+import { invariant } from '../../core/invariant.ts'
+import { isKept } from '../store/disk-canonical-set.ts'
+import type { ByteQueue, StateStore } from '../store/disk-set.ts'
+import { StateLayout } from '../store/layout.ts'
+import { outside, type Space } from '../engine/space.ts'
+import type { States } from '../store/tree-compressed-set.ts'
+import type { KeptOrbits } from '../reduction/symmetry/reduction.ts'
+import { CompiledStates, LoopStates } from './compiled-states.ts'
+import { Helpers, placesEach, type RoundsReport } from './worker-pool.ts'
+import { type KeptOptions, KeptStates } from './external-set.ts'
+import { Knowledge, type StateCheck } from './transition-cache.ts'
+import { candidatesMax, roundBytes } from './memory.ts'
+import type { EngineQuestions } from './module.ts'
+import { Pace } from './backoff.ts'
+import { QueuedSleepSets } from './queued-sleep-sets.ts'
+import { HeldSleepSets, type SleepSets } from './sleep-sets.ts'
+import { tuning } from './tuning.ts'
+
+export interface CompiledCheck extends StateCheck {
+  /** Where the states are to stay instead of in memory, if they are. */
+  readonly store?: StateStore
+  readonly isOnDisk: boolean
+  /** Where sleep sets may wait instead of in memory. */
+  readonly queue: ByteQueue | null
+  /** Needs a store. */
+  readonly orbits: KeptOrbits | null
+  /** Is told the parents of new states, which are numbered from `first` on. */
+  readonly discovered: (first: number, parents: Int32Array) => void
+}
+
+/** How many states are expanded before the search may look at its limits: by one thread, and at most by each of several. */
+const sliceStates = { alone: 2 ** 14, each: 2 ** 16 }
+
+export class CompiledSearch {
+  /** Successors that were generated, and states without any, in all runs. */
+  generated = 0
+  terminal = 0
+  /** How many threads have taken part. */
+  workers = 1
+  readonly #check: CompiledCheck
+  #states: States
+  #knowledge: Knowledge | null = null
+  #helpers: Helpers | null = null
+  #sleep: SleepSets | null = null
+  /** Whether a property was violated or witnessed in this run. */
+  #hasFound = false
+  readonly #pace = new Pace()
+  /** Whether sleep sets are the bits of one number. */
+  #hasSets = false
+
+  private constructor(check: CompiledCheck) {
+    this.#check = check
+    this.#states = check.space.table
+  }
+
+  /** Whether a search is large enough, and repeats itself enough. */
+  static pays({ table, machine }: Space): boolean {
+    const { successors } = machine
+    // Each list is a combination, and they are quicker to count.
+    const isLarge = table.size >= tuning.from && table.size >= tuning.statesPerList * successors.lists.count
+    return isLarge && table.size >= tuning.statesPerList * successors.combinations
+  }
+
+  /** Takes over the states of a search; `null` where the loop cannot be used. */
+  static of(check: CompiledCheck, reserve: (bytes: number) => void): CompiledSearch | null {
+    const { space } = check
+    if (!space.machine.memoizes) return null
+    const search = new CompiledSearch(check)
+    const { layout } = space.table
+    // With as much room for new values as there is, since everything known is lost when they need more.
+    const roomy = layout.wider()
+    const options = {
+      questions: search.#questions(),
+      reserve,
+      forget: () => search.#forget(),
+      helpers: (states: CompiledStates) => (search.#helpers?.isFor(states) ? search.#helpers : null),
+      places: check.workers > 1 ? placesEach(check.workers) * check.workers : 0,
+    }
+    const indexed = (): States | null => CompiledStates.of(space.table, roomy.words > layout.words ? layout : roomy, options)
+    const states = search.#leave(options) ?? (check.store === undefined ? indexed() : null)
+    if (states === null) return null
+    space.moveTo(states)
+    return search
+  }
+
+  /** Has the states stay in the store from now on, if there is one for them. */
+  #leave(options: Pick<KeptOptions, 'questions' | 'reserve'>): KeptStates | null {
+    const { store, isOnDisk, space, orbits } = this.#check
+    if (store === undefined) return null
+    const { familyOf } = space.machine.values
+    const layout = orbits === null ? space.table.layout : new StateLayout({ familyOf, sizes: () => orbits.images.sizes() })
+    store.flush()
+    return KeptStates.of(layout, { ...options, store, isOnDisk, orbits }, isKept(space.table) ? space.table.index : null)
+  }
+
+  /**
+   * Expands states from `head` on, at most until `end`, which is the end of a level. Ends early where there are as many states as `sizeMax`, where
+   * something was found, and where the engine in JavaScript must expand the next state.
+   * @returns how many were expanded
+   */
+  run(head: number, end: number, sizeMax: number): number {
+    const states = this.#ready()
+    if (states === null) return 0
+    const team = this.#helpersAt(head, states)
+    const threads = team === null ? 0 : this.workers
+    // At the same states for any number of threads, since longer slices would leave the index less room, and make it grow more often.
+    const tidyAt = this.#sleepOf(states).tidy(head, team ?? states.module)
+    const to = Math.min(end, tidyAt, head + Math.max(threads * sliceStates.each, sliceStates.alone))
+    const most = Math.min(sizeMax, 2 ** 32 - 1)
+    this.#hasFound = false
+    let next = head
+    while (next < to && !this.#hasFound) {
+      this.#sleep?.measure()
+      if (!states.makeRoom(candidatesMax)) {
+        this.#check.space.moveTo(states.plain())
+        break
+      }
+      this.#ready()
+      this.#sleepOf(states).allow()
+      const helpers = this.#helpersAt(next, states)
+      const done = helpers?.isWorth(to - next) ? this.#together(helpers, states, next, to, most) : this.#round(states, next, to, most)
+      if (done === null) break
+      next += done
+      if (states.size >= sizeMax) break
+    }
+    this.#sleep?.measure()
+    return next - head
+  }
+
+  /** @returns how many states are done; `null` if the loop cannot expand the first */
+  #round(states: LoopStates, from: number, to: number, sizeMax: number): number | null {
+    const { module, size } = states
+    const expanded = module.expand(from, Math.min(states.reach(from, to), from + tuning.roundStates))
+    const done = expanded === 0 ? null : module.settle(from, expanded, sizeMax)
+    if (done !== null) this.#accept(states, { expanded: done, first: size, parentsAt: module.parents.value })
+    states.checkSymmetry(from, done ?? 0)
+    return done
+  }
+
+  /** Many rounds by all threads. */
+  #together(helpers: Helpers, states: LoopStates, from: number, to: number, sizeMax: number): number {
+    const run = helpers.explore({ from, to, sizeMax, spare: candidatesMax }, (report) => {
+      this.#accept(states, report)
+      this.#sleep?.allow()
+      return this.#knowledge?.isOutdated === false
+    })
+    this.#pace.ended(run)
+    return run.reached - from
+  }
+
+  /** Tells the engine of rounds that are done. */
+  #accept(states: LoopStates, { expanded, first, parentsAt }: RoundsReport): void {
+    const { memory, size } = states
+    this.#count(states)
+    const at = parentsAt >>> 2
+    if (size > first) this.#check.discovered(first, memory.words.subarray(at, at + size - first))
+    this.#check.judge.countMemoized(size - first)
+    this.#check.space.machine.successors.expansions += expanded
+  }
+
+  /** Passes over a state that the engine in JavaScript has expanded, with so many new successors. */
+  skip(state: number, found: number): void {
+    const { table } = this.#check.space
+    if (table instanceof KeptStates) table.makeRoom()
+    // Nothing tidies sleep sets while the loop is of no use.
+    if (this.#knowledge?.isUseless) this.#sleep = null
+    if (this.#sleep === null || this.#states !== table || !(table instanceof LoopStates)) return
+    this.#sleepOf(table).allow()
+    table.module.skip(state, found)
+  }
+
+  /** To be called before the counts of the engine are looked at, so that nothing is missing there. */
+  addCounts(): void {
+    this.#knowledge?.addCounts()
+  }
+
+  end(): void {
+    this.#helpers?.end()
+    // The states outlive them, and must not wait for them to make an index.
+    this.#helpers = null
+    this.addCounts()
+  }
+
+  /** The states, if the loop can go on with them. */
+  #ready(): LoopStates | null {
+    const { table } = this.#check.space
+    if (this.#knowledge?.isUseless || !(table instanceof LoopStates)) return null
+    const known = this.#knowledge
+    if (this.#states !== table || known === null || known.isFull || known.isOutdated) {
+      this.#forget()
+      if (known?.isFull) table.grow()
+      table.memory.forget()
+      this.#states = table
+      this.#placeRound(table)
+      this.#knowledge = new Knowledge(table, this.#check)
+      // Sleep sets are written in another way.
+      if (this.#knowledge.hasSets !== this.#hasSets) this.#sleep = null
+      this.#hasSets = this.#knowledge.hasSets
+    }
+    return table
+  }
+
+  /** The other threads, where the search is large enough for them, and they are of use at this state. */
+  #helpersAt(state: number, states: LoopStates): Helpers | null {
+    const workers = Math.min(this.#check.workers, 1 + Math.floor(states.size / tuning.helpersFrom))
+    if (workers === 1 || this.#pace.isPausedAt(state) || !(states instanceof CompiledStates)) return null
+    if (!this.#helpers?.isFor(states)) {
+      this.#helpers?.end()
+      this.#helpers = new Helpers(states, this.#check.workers)
+    }
+    this.workers = this.#helpers.growTo(workers)
+    return this.#helpers
+  }
+
+  #forget(): void {
+    this.#knowledge?.addCounts()
+    this.#knowledge = null
+  }
+
+  /** Where the memory has grown, the states that are known by now have lost their sleep sets. */
+  #sleepOf(states: LoopStates): SleepSets {
+    if (this.#sleep?.isFor(states)) return this.#sleep
+    const { queue } = this.#check
+    this.#sleep = queue !== null && states instanceof KeptStates ? new QueuedSleepSets(states, queue) : new HeldSleepSets(states)
+    return this.#sleep
+  }
+
+  #count({ module }: LoopStates): void {
+    const { space } = this.#check
+    this.generated += module.generated.value >>> 0
+    this.terminal += module.terminal.value >>> 0
+    space.cut += module.cut.value >>> 0
+    if (space.edge === outside) space.edge = module.edge.value
+    module.generated.value = 0
+    module.terminal.value = 0
+    module.cut.value = 0
+  }
+
+  #placeRound({ module, memory }: LoopStates): void {
+    const first = { scratch: 64, heads: module.HEAD.value * tuning.roundStates, candidates: module.CANDIDATE.value * candidatesMax }
+    const parents = 4 * candidatesMax
+    // Steps and lists share what is left.
+    const half = (roundBytes - first.scratch - first.heads - first.candidates - parents) / 2
+    const parts = { ...first, steps: half, lists: half, parents }
+    let at = memory.places.round
+    for (const [name, bytes] of Object.entries(parts) as [keyof typeof parts, number][]) {
+      module[name].value = at
+      at += bytes
+    }
+    invariant(half > 0, 'a round fits its place')
+  }
+
+  #questions(): EngineQuestions {
+    const known = (): Knowledge => this.#knowledge as Knowledge
+    return {
+      askSuccessors: (map, state) => known().askSuccessors(map >>> 0, state >>> 0),
+      askArguments: (part, value) => known().askArguments(part >>> 0, value),
+      askOperation: (operation, value) => known().askOperation(operation, value),
+      askInside: (state) => known().askInside(state >>> 0),
+      askMayEnd: (state) => known().askMayEnd(state >>> 0),
+      askCommute: (a, b) => known().askCommute(a, b),
+      askVerdict: (state, id, place) => {
+        const answer = known().askVerdict(state >>> 0, id >>> 0, place)
+        if (answer > 0) this.#hasFound = true
+        return answer
+      },
+    }
+  }
+}

@@ -1,0 +1,87 @@
+/** The tables by which the compiled loop finds the form of an orbit (`assembly/forms.ts`). A row is filled when the loop first asks for it. */
+import type { StateLayout } from '../store/layout.ts'
+import type { Images } from '../reduction/symmetry/images.ts'
+import type { KeptExports } from './module.ts'
+
+/** Slots with few values share a piece, as long as its rows stay in the processor's caches. */
+const pieceBits = 9
+/** See `PIECE` in `assembly/forms.ts`. */
+const pieceWords = 5
+/** Rows that nobody asks for cost no memory, but they have addresses. */
+const bytesMax = 2 ** 29
+
+/** Neighbouring slots of one word. */
+interface Piece {
+  readonly slots: number[]
+  readonly word: number
+  readonly shift: number
+  bits: number
+}
+
+export class ImageTables {
+  readonly bytes: number
+  readonly #images: Images
+  readonly #layout: StateLayout
+  readonly #pieces: readonly Piece[]
+  readonly #imageWords: number
+
+  private constructor(images: Images, layout: StateLayout) {
+    this.#images = images
+    this.#layout = layout
+    this.#pieces = piecesOf(layout)
+    this.#imageWords = layout.words > 2 ? 4 : 2
+    this.bytes = this.#pieces.reduce((sum, piece) => sum + this.#rowBytes(piece) + 4 * pieceWords, 0)
+  }
+
+  /** `null` where slots have too many values for them. */
+  static of(images: Images, layout: StateLayout): ImageTables | null {
+    const tables = new ImageTables(images, layout)
+    return tables.bytes <= bytesMax ? tables : null
+  }
+
+  /** Has the loop use the memory from an address on, which is empty. */
+  place(module: KeptExports, words: Int32Array, address: number): void {
+    const pieces = this.#pieces.reduce((end, piece) => end + this.#rowBytes(piece), address)
+    let rows = address
+    for (const [number, piece] of this.#pieces.entries()) {
+      words.set([4 * piece.word, piece.shift, 2 ** piece.bits - 1, rows], (pieces >>> 2) + pieceWords * number)
+      rows += this.#rowBytes(piece)
+    }
+    module.pieces.value = pieces
+    module.piecesEnd.value = pieces + 4 * pieceWords * this.#pieces.length
+    module.imageCount.value = this.#images.count
+  }
+
+  /** Writes the row for a value of a piece at an address. */
+  fill(number: number, value: number, words: Int32Array, row: number): void {
+    const { wordOf, shiftOf, maskOf } = this.#layout
+    const { slots, shift } = this.#pieces[number] as Piece
+    for (const slot of slots) {
+      const own = (value >>> ((shiftOf[slot] as number) - shift)) & (maskOf[slot] as number)
+      for (const [image, [there, after]] of this.#images.of(slot, own).entries()) {
+        const at = (row >>> 2) + image * this.#imageWords + (wordOf[there] as number)
+        words[at] = (words[at] as number) | (after << (shiftOf[there] as number))
+      }
+    }
+    words[row >>> 2] = 1
+  }
+
+  #rowBytes({ bits }: Piece): number {
+    return 4 * this.#imageWords * this.#images.count * 2 ** bits
+  }
+}
+
+function piecesOf({ wordOf, shiftOf, maskOf }: StateLayout): Piece[] {
+  const pieces: Piece[] = []
+  for (const [slot, word] of wordOf.entries()) {
+    const bits = 32 - Math.clz32(maskOf[slot] as number)
+    const last = pieces.at(-1)
+    if (bits === 0) continue
+    if (last?.word !== word || last.bits + bits > pieceBits) pieces.push({ slots: [slot], word, shift: shiftOf[slot] as number, bits })
+    else {
+      last.slots.push(slot)
+      last.bits += bits
+    }
+  }
+  return pieces
+}

@@ -1,0 +1,288 @@
+/** `counterpoint check`: explores a model and reports. */
+import { type Command as Commander, Option } from 'commander'
+import { checkedProgram } from '../../checker/check.ts'
+import type { Strategy } from '../../checker/index.ts'
+import { findIneffectiveOptions } from '../../checker/option-warnings.ts'
+import { checkOptionNames } from '../../checker/language/options.ts'
+import { foundBy } from '../../checker/search/result.ts'
+import { pick } from '../../core/collections.ts'
+import { UserError } from '../../core/errors.ts'
+import { counted, plural } from '../../core/text/quantities.ts'
+import { assigned, type Command, collect } from './command.ts'
+import { withConfiguration } from './configuration.ts'
+import { freeCores, spareThreads, usableCores } from '../jobs/cores.ts'
+import { besideFiles, type OutputFile, requireOutputs, saveText } from '../output/files.ts'
+import { exitStatus, type Io, printingTo } from '../io.ts'
+import type { Spreading } from './run-tables.ts'
+import { type LoadedModel, loadModel } from '../loading/load-model.ts'
+import { afterCheck } from '../output/next-commands.ts'
+import { duration, size, whole } from '../quantities.ts'
+import { reportText } from '../output/report.ts'
+import { type CheckRequest, quoted, reproduceCommand } from '../output/reproduce.ts'
+import { search } from './search.ts'
+import { headerText, strategyNames } from '../output/summary.ts'
+import type { Runner } from '../jobs/outcome.ts'
+import type { Saved } from './trace-file.ts'
+
+interface Flags {
+  readonly set?: readonly string[]
+  readonly bug?: readonly string[]
+  readonly property?: readonly string[]
+  readonly witness?: string
+  readonly strategy: Strategy
+  readonly seed?: number
+  readonly walks?: number
+  readonly bugDepth?: number
+  readonly maxStates?: number
+  readonly maxDepth?: number
+  readonly time?: string
+  readonly memory?: string
+  readonly maxViolations?: number
+  readonly symmetry?: boolean
+  readonly purityCheck: boolean
+  readonly fairness: boolean
+  readonly minimize?: boolean
+  readonly json?: boolean
+  readonly table?: string | true
+  readonly sweep?: readonly string[]
+  readonly seeds?: string
+  readonly workers?: number
+  readonly failFast?: boolean
+  readonly queue?: string
+  readonly disk?: string
+  readonly resume?: string
+  readonly markdown?: boolean
+  readonly out?: string
+  readonly html?: string
+}
+
+export const defineCheck: Command = (command, io, end) => {
+  withConfiguration(command.optionsGroup('What to check:'), 'argument')
+    .option('--set <name=value>', 'override a constant (repeatable)', collect)
+    .option('--bug <name>', 'enable a known bug, with constants small enough to expose it (repeatable)', collect)
+    .option('--property <name>', 'check only this property (repeatable)', collect)
+    .addOption(
+      new Option('--witness <name>', 'find a state that satisfies this `sometimes` property, show how to get there, and stop').conflicts(
+        'maxViolations',
+      ),
+    )
+    .option('--table [name]', "check this table's cells against the expected results (default: all tables)")
+    .option('--no-fairness', 'ignore declared fairness: an execution may stop anywhere')
+    .optionsGroup('How to search:')
+    .addOption(
+      new Option('--strategy <name>', 'bfs finds shortest counterexamples; random and pct take random walks')
+        .choices(['bfs', 'dfs', 'random', 'pct'])
+        .default('bfs'),
+    )
+    .option('--seed <n>', 'seed of the walks (default: 1)', whole(Number.MIN_SAFE_INTEGER))
+    .option('--walks <n>', 'number of walks (default: 10000)', whole(1))
+    .option('--bug-depth <n>', 'bug depth for pct: ordering constraints needed to trigger the bug (default: 3)', whole(1))
+    .option('--max-violations <n>', 'stop after this many different counterexamples (default: 1)', whole(1))
+    .option('--symmetry', 'explore one state for all that are symmetric (default: where a TLA+ configuration has a SYMMETRY)')
+    .option('--no-symmetry', 'explore all states')
+    .option('--workers <n>', 'threads for a large search, walks, tables or sweeps (default: the free cores)', whole(1))
+    .option('--no-purity-check', 'skip the purity check: run each model function once, not twice, on a new input')
+    .option('--disk <folder>', 'save checkpoints of a breadth-first search in this directory')
+    .addOption(new Option('--resume <folder>', 'resume a search from its --disk checkpoint').conflicts('disk'))
+    .optionsGroup('Many checks at once:')
+    .option('--sweep <name=range>', 'check with each of these values of a constant, such as nodes=3..5 (repeatable)', collect)
+    .option('--seeds <range>', 'take the walks with each of these seeds, such as 1..16')
+    .option('--queue <url>', 'leave the checks to `counterpoint worker`s that take them from this Redis or Valkey')
+    .option('--fail-fast', 'stop at the first check that finds a violation')
+    .optionsGroup('Limits (reaching one makes the verdict inconclusive):')
+    .option('--max-states <n>', 'maximum number of distinct states', whole(1))
+    .option('--max-depth <n>', 'maximum number of steps from an initial state (default for walks: 100)', whole(0))
+    .option('--time <duration>', 'maximum running time, such as 30s, 5m or 2h', checked(duration))
+    .option('--memory <size>', 'maximum memory of the process, such as 500m or 4g', checked(size))
+    .optionsGroup('Output:')
+    .option('--json', 'print the result as a single JSON document')
+    .option('--markdown', 'print tables as Markdown')
+    .option('--out <file>', 'save the counterexample or witness for show and replay; with --table, name a folder')
+    .option('--html <file>', 'write an HTML report with the counterexample or witness, and the coverage')
+    .option('--minimize', 'remove unnecessary steps from counterexamples (default, except with bfs)')
+    .option('--no-minimize', 'print counterexamples as they were found')
+    .addHelpText('after', examples)
+    .action(async (name: string, flags: Flags) => {
+      const request = requestOf(name, flags)
+      const [json, markdown] = [flags.json === true, flags.markdown === true]
+      if (flags.table === undefined) {
+        if (markdown) throw new UserError('bad-option', '--markdown requires --table; add --table, or remove --markdown')
+        if (flags.sweep !== undefined || flags.seeds !== undefined || flags.queue !== undefined) return end(await sweep(request, flags, io))
+        refuseIdle(flags)
+        return end(await runCheck({ ...request, ...pick(flags, ['workers']) }, flags, io))
+      }
+      refuseBeside('--table', command)
+      if (json && markdown) throw new UserError('bad-option', '--json and --markdown cannot be combined; remove one of them')
+      const { checkTables } = await import('./check-table.ts')
+      end(await checkTables(request, { json, markdown, spreadingFor: await spreading(request, flags, io) }, io))
+    })
+}
+
+/** The options that say what is searched for, and how. */
+const requestFlags = [
+  'witness',
+  'strategy',
+  'seed',
+  'walks',
+  'bugDepth',
+  'maxStates',
+  'maxDepth',
+  'time',
+  'memory',
+  'maxViolations',
+  'fairness',
+  'symmetry',
+  'minimize',
+  'table',
+  'out',
+] as const satisfies readonly (keyof Flags)[]
+
+const examples = `
+Examples:
+  counterpoint check two-phase-commit --set resourceManagers=7
+  counterpoint check two-phase-commit --strategy pct --seed 7 --time 30s
+  counterpoint check ./my-model.ts --bug lost-update --out trace.json
+  counterpoint check ./my-model.ts --json | jq .verdict
+  counterpoint check raft --witness leaderElected
+  counterpoint check transactions --table berenson
+  counterpoint check raft --sweep servers=2..3 --sweep maxTerm=1..3
+
+Exit status: 0 holds, 1 violated, 2 bad usage or input, 3 inconclusive, 130 interrupted.`
+
+/** Every cell of a table says itself what is checked, and is searched breadth first: nothing else decides both ways. */
+function refuseBeside(table: string, command: Commander): void {
+  const taken = ['table', 'json', 'markdown', 'out', 'maxStates', 'maxDepth', 'time', 'memory', 'purityCheck', 'workers', 'queue']
+  const refused = command.options.find((option) => {
+    const name = option.attributeName()
+    const isGiven = command.getOptionValueSource(name) === 'cli' && option.negate === (command.getOptionValue(name) === false)
+    return isGiven && !taken.includes(name)
+  })
+  if (refused !== undefined)
+    throw new UserError(
+      'bad-option',
+      `${refused.long} cannot be combined with ${table}: each cell sets its own constants, bugs, property and search`,
+    )
+}
+
+/** Options that would do nothing for this check. */
+function refuseIdle({ workers = 1, failFast, strategy, symmetry }: Flags): void {
+  if (failFast !== undefined)
+    throw new UserError('bad-option', '--fail-fast requires several checks; add --sweep or --seeds, or remove --fail-fast')
+  if (workers > 1 && (strategy === 'dfs' || symmetry === true))
+    throw new UserError(
+      'bad-option',
+      '--workers is for breadth-first searches without --symmetry, for random walks, and for several checks; remove it',
+    )
+}
+
+/** Validates an option's value, and keeps it as it was given. */
+export function checked(parse: (text: string) => number): (text: string) => string {
+  return (text) => {
+    parse(text)
+    return text
+  }
+}
+
+async function sweep(request: CheckRequest, flags: Flags, io: Io): Promise<number> {
+  const { html, disk, resume, json = false, failFast = false, ...range } = flags
+  if (html !== undefined) throw new UserError('bad-option', '--html is for one check; save the counterexample with --out, and show it')
+  if (disk !== undefined || resume !== undefined) throw new UserError('bad-option', '--disk and --resume are for one check; remove them')
+  const [{ requestsOf }, { checkAll }] = await Promise.all([import('../jobs/requests.ts'), import('../jobs/sweep.ts')])
+  const requests = requestsOf(request, range)
+  const warnings = [
+    ...findIneffectiveOptions({ kind: 'assignments', flag: '--set', values: flags.set ?? [] }),
+    ...findIneffectiveOptions({ kind: 'assignments', flag: '--sweep', values: flags.sweep ?? [] }),
+    ...findIneffectiveOptions({ kind: 'sweep', options: flags, checks: requests.length }),
+  ]
+  return checkAll(requests, { json, failFast, warnings, runnerFor: await runners(flags, io) }, io)
+}
+
+/** Where checks run that do not wait for each other. */
+async function runners({ queue, workers }: Flags, io: Io): Promise<(loaded: LoadedModel) => Promise<Runner>> {
+  if (queue !== undefined && workers !== undefined)
+    throw new UserError('bad-option', '--workers cannot be combined with --queue; give it to counterpoint worker')
+  if (queue === undefined) {
+    const { threads } = await import('../jobs/threads.ts')
+    return async ({ model }) => threads(workers ?? usableCores(), model, io)
+  }
+  const { queued } = await import('../jobs/queued-checks.ts')
+  return (loaded) => queued(loaded, queue, io)
+}
+
+/** Where the searches of tables run. By default, small tables are done before threads are started. */
+async function spreading(request: CheckRequest, flags: Flags, io: Io): Promise<(loaded: LoadedModel) => Promise<Spreading | undefined>> {
+  const isAsked = flags.workers !== undefined || flags.queue !== undefined
+  const workers = isAsked ? flags.workers : spareThreads(request.memoryBytes)
+  if (workers === 1 && flags.queue === undefined) return async () => undefined
+  const runnerFor = await runners({ ...flags, ...(workers !== undefined && { workers }) }, io)
+  return async (loaded) => ({ runner: await runnerFor(loaded), afterMs: isAsked ? 0 : 2000 })
+}
+
+function requestOf(model: string, flags: Flags): CheckRequest {
+  const { set = [], bug = [], property = [], purityCheck } = flags
+  return {
+    ...pick(flags, requestFlags),
+    model,
+    constants: assigned(set),
+    bugs: [...new Set(bug)],
+    properties: [...new Set(property)],
+    checkPurity: purityCheck,
+    ...(flags.time !== undefined && { timeMs: duration(flags.time) }),
+    ...(flags.memory !== undefined && { memoryBytes: size(flags.memory) }),
+  }
+}
+
+async function runCheck(request: CheckRequest, { json = false, html, disk, resume, set = [] }: Flags, given: Io): Promise<number> {
+  const writes: readonly OutputFile[] = [
+    ['--out', request.out],
+    ['--html', html],
+  ]
+  const io = besideFiles(given, writes, json)
+  const loaded = await loadModel(request.model, io.cwd)
+  const instance = checkedProgram(loaded.model, pick(request, checkOptionNames))
+  requireOutputs(writes, [['model', loaded.file]], io.cwd)
+  const folder = resume ?? disk
+  const checkpoints = folder === undefined ? null : await import('../checkpoint/checkpoint-dir.ts')
+  const flag = resume === undefined ? '--disk' : '--resume'
+  const checkpoint = checkpoints?.openCheckpoint(flag, folder as string, io.cwd, { instance, loaded, request })
+  const printing = printingTo(io)
+  if (!json) io.stdout.write(`${headerText(instance, strategyText(request), printing)}\n`)
+  if (!json && checkpoint) io.stdout.write(`${checkpoint.about}\n`)
+
+  // Before the search, as whoever installs the package anew in the meantime must not lose the result.
+  const saving = request.out === undefined ? null : await import('./trace-file.ts')
+  const pages = html === undefined ? null : await import('../../reports/html/index.ts')
+  const threads = workersFor(request, checkpoint !== undefined)
+  const searched = await search(loaded.model, { ...request, threads, ...(checkpoint && { journal: checkpoint.journal }) }, json, io)
+  const { minimal } = searched
+  const replaced = findIneffectiveOptions({ kind: 'assignments', flag: '--set', values: set })
+  const result = { ...searched.result, warnings: [...searched.result.warnings, ...replaced, ...(checkpoint?.warnings ?? [])] }
+  const { written, failure }: Saved = saving?.saveTraces(result, request.out, io, loaded) ?? { written: [] }
+  if (json) io.stdout.write(`${JSON.stringify(result, null, 2)}\n`)
+  else io.stdout.write(reportText(result, instance, { request, written, minimal, printing }))
+  if (!json && folder !== undefined && result.limit !== null) {
+    const { maxStates: _, maxDepth: __, time: ___, memory: ____, ...unlimited } = request
+    const more = [['--workers', request.workers], ...writes, ['--resume', folder]] as const
+    io.stdout.write(`go on: ${reproduceCommand(unlimited, more)}\n`)
+  }
+  if (html !== undefined && pages !== null) {
+    const next = afterCheck({ request, isFound: foundBy(result).length > 0, saved: written[0], html })
+    saveText(pages.reportHtml(pages.checkReport(result, instance, reproduceCommand(request), next)), html, io, '--html')
+    if (!json && html !== '-') io.stdout.write(`open ${quoted(html)} in a browser\n`)
+  }
+  // A full disk must not cost the result of a long search.
+  if (failure !== undefined) throw failure
+  return result.limit === 'interrupted' ? exitStatus.interrupted : exitStatus[result.verdict]
+}
+
+function workersFor({ strategy = 'bfs', workers, memoryBytes }: CheckRequest, isOnDisk: boolean): number {
+  if (strategy !== 'bfs') return workers ?? spareThreads(memoryBytes)
+  // The checker knows the cores of the machine, but not the limit of a container.
+  return Math.min(workers ?? (isOnDisk ? 1 : freeCores()), usableCores())
+}
+
+function strategyText({ strategy = 'bfs', seed = 1, walks = 10_000, maxDepth = 100, bugDepth = 3 }: CheckRequest): string {
+  if (strategy === 'bfs' || strategy === 'dfs') return strategyNames[strategy]
+  const depth = strategy === 'pct' ? `, bug depth ${bugDepth}` : ''
+  return `${strategyNames[strategy]}: seed ${seed}, ${counted(walks)} walks of at most ${plural(maxDepth, 'step')}${depth}`
+}

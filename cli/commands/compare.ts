@@ -1,0 +1,174 @@
+/** `counterpoint compare`: what data stores promise, side by side, as the model `stores` finds it. */
+import { type CellCheck, type Model, program, type Table, type TableCell, type TableResult } from '../../checker/index.ts'
+import { UserError } from '../../core/errors.ts'
+import { nearest, suggest } from '../../core/names.ts'
+import { plural } from '../../core/text/quantities.ts'
+import { printed, type StyledText, span, visible, wrap } from '../../core/text/text.ts'
+import { stores } from '../../models/stores/stores.ts'
+import { meanings } from '../../models/stores/tables.ts'
+import type { Command } from './command.ts'
+import { besideFiles, type OutputFile, requireOutputs, saveText } from '../output/files.ts'
+import { exitStatus, type Io, type Printing, printingTo } from '../io.ts'
+import { judgeTables } from './run-tables.ts'
+import { progressBeside } from '../output/progress.ts'
+import { commandText, modelOptions, quoted } from '../output/reproduce.ts'
+import { grid } from '../output/table-text.ts'
+import { warningsText } from '../output/warnings.ts'
+
+const tableName = 'comparison'
+
+interface Flags {
+  readonly json?: boolean
+  readonly html?: string
+}
+
+export const defineCompare: Command = (command, io, end) => {
+  command
+    .option('--json', 'print the result as a single JSON document')
+    .option('--html <file>', 'write a page in which each word leads to the trace that shows it')
+    .addHelpText(
+      'after',
+      '\nExamples:\n  counterpoint compare redis cassandra postgresql\n  counterpoint compare "redis with sentinel" mongodb --json\n  counterpoint compare --html stores.html',
+    )
+    .action(async (names: readonly string[], flags: Flags) => end(await compare(names, flags, io)))
+}
+
+async function compare(names: readonly string[], { json = false, html }: Flags, given: Io): Promise<number> {
+  const writes: readonly OutputFile[] = [['--html', html]]
+  const io = besideFiles(given, writes, json)
+  requireOutputs(writes, [], io.cwd)
+  const model: Model = { ...stores, tables: { [tableName]: comparison(names) } }
+  const [judged] = await judgeTables(model, [tableName], { model: stores.name }, progressBeside(json, io), io)
+  if (judged === undefined) return exitStatus.inconclusive
+  const columns = judged.columns.map((column) => ({ ...column, sentence: meanings[column.name] ?? column.sentence }))
+  const result = { ...judged, columns }
+  io.stdout.write(json ? `${JSON.stringify(document(result), null, 2)}\n` : comparisonText(result, printingTo(io)))
+  if (html !== undefined) {
+    const { tableHtml } = await import('../../reports/html/table-page.ts')
+    const command = commandText('compare', names, [['--html', html === '-' ? 'stores.html' : html]])
+    const next = [{ what: 'Make this page', command }]
+    saveText(tableHtml(result, model, { commandOf: commandFor, words: words(result), next }), html, io, '--html')
+    if (!json && html !== '-') io.stdout.write(`\nopen ${quoted(html)} in a browser\n`)
+  }
+  if (result.cells.some(({ checks }) => checks.some(({ limit }) => limit === 'interrupted'))) return exitStatus.interrupted
+  return exitStatus[result.verdict]
+}
+
+/** Of more systems than these, a title has only the number. */
+const namedMax = 4
+
+/** The rows that are asked for, of whichever table has them; all of the first table where none is. */
+function comparison(names: readonly string[]): Table {
+  const tables = Object.values(stores.tables)
+  const [first] = tables
+  const rows = names.length === 0 ? Object.keys(first?.rows ?? {}) : [...new Set(names.flatMap((name) => rowsCalled(name, tables)))]
+  const of = <T>(pick: (table: Table) => Readonly<Record<string, T>>): Record<string, T> =>
+    Object.fromEntries(tables.flatMap((table) => Object.entries(pick(table)).filter(([row]) => rows.includes(row))))
+  const found = of((table) => table.rows)
+  const named = rows.length > namedMax ? `${rows.length} data stores` : new Intl.ListFormat('en').format(rows.map(systemOf))
+  return {
+    about: `What clients get from ${named}`,
+    columns: first?.columns ?? {},
+    rows: Object.fromEntries(rows.map((row) => [row, found[row] ?? {}])),
+    expect: of((table) => table.expect),
+  }
+}
+
+/** A row by its name; else the first that begins so, or all that have it in their name. */
+function rowsCalled(name: string, tables: readonly Table[]): readonly string[] {
+  const rows = tables.flatMap((table) => Object.keys(table.rows))
+  const wanted = name.trim().toLowerCase()
+  const exact = rows.filter((row) => [row, systemOf(row)].some((one) => one.toLowerCase() === wanted))
+  if (exact.length > 0) return exact
+  const beginning = rows.find((row) => row.toLowerCase().startsWith(wanted))
+  const found = beginning === undefined ? rows.filter((row) => row.toLowerCase().includes(wanted)) : [beginning]
+  if (wanted !== '' && found.length > 0) return found
+  const known = [...new Set(rows.map(systemOf))]
+  const remedy = nearest(name, known) === null ? `; the systems are ${known.join('; ')}` : suggest(name, known)
+  throw new UserError('bad-option', `unknown system "${name}"${remedy}`)
+}
+
+/** Without its place in the usual lists: `Redis` for `Redis (CP)`. */
+function systemOf(row: string): string {
+  return row.replace(/ \([A-Z]+\)$/, '')
+}
+
+/** What the words mean that are in the table, if neither they nor a column say it. */
+function words({ cells, columns, rows }: TableResult): readonly { readonly name: string; readonly value: string }[] {
+  const isUsed = (name: string): boolean => cells.some(({ word }) => word === name) && columns.every((column) => column.name !== name)
+  const used = Object.entries(meanings).flatMap(([name, value]) => (isUsed(name) ? [{ name, value }] : []))
+  const isListed = rows.some(({ name }) => systemOf(name) !== name)
+  return [...used, ...(isListed ? [{ name: 'CP, AP, CA', value: 'where the usual lists have a system' }] : [])]
+}
+
+function comparisonText(result: TableResult, { width, colour }: Printing): string {
+  const { cells, columns, rows, searches, distinct } = result
+  const sideways = { rows: columns, columns: rows, cells: cells.map((cell) => ({ ...cell, row: cell.column, column: cell.row })) }
+  const found = `found by ${plural(searches, 'search', 'searches')} of ${plural(distinct, 'state')} of the model ${stores.name}`
+  const searched = `${found}, whose settings "counterpoint list ${stores.name}" explains`
+  const legend = [...columns.map(({ name, sentence }) => ({ name, value: sentence })), ...words(result)]
+  const isLong = rows.length > namedMax
+  const reasons = rows.flatMap(({ name, constants }): StyledText[] => {
+    const others = settingsOf(name)
+    return [
+      [],
+      ...wrap([span(visible(name), 'bold'), span(`: ${settingsText(constants)}`)], { width, indent: 2 }),
+      ...(others.length === 0 ? [] : wrap([span(`  other settings: ${others.join('; ')}`, 'dim')], { width, indent: 4 })),
+      ...cells.flatMap((cell) => (cell.row === name ? commandsOf(cell) : [])).flat(),
+    ]
+  })
+  const lines = [
+    ...grid(sideways, width),
+    [],
+    ...legend.flatMap(({ name, value }) => wrap([span(`${name}: ${value}`, 'dim')], { width, indent: 2 })),
+    [],
+    ...wrap([span(isLong ? `${searched}; compare a few of them, or add --html FILE, to see why` : `${searched}. To see why:`)], { width }),
+    ...(isLong ? [] : reasons),
+  ]
+  return `${printed(lines, colour)}${warningsText(result.warnings, { width, colour })}`
+}
+
+function settingsText(constants: TableResult['rows'][number]['constants']): string {
+  return Object.entries(constants)
+    .flatMap(([name, value]) => (value === false ? [] : [`${name} ${value}`]))
+    .join(', ')
+}
+
+/** The rows that the tables have of the same system, such as `Redis with Sentinel` for `Redis (CP)`. */
+function settingsOf(row: string): string[] {
+  const [system = ''] = row.split(/[ ,]/)
+  const rows = Object.values(stores.tables).flatMap((table) => Object.keys(table.rows))
+  return rows.filter((other) => other !== row && other.split(/[ ,]/)[0] === system).map(systemOf)
+}
+
+/** The command that shows a trace for a word, if there is one. */
+function commandsOf({ column, property, word, checks }: TableCell): StyledText[][] {
+  const shown = checks.find(({ trace }) => trace !== null)
+  if (shown === undefined || word === null) return []
+  return [[[span(`  ${visible(column)}: ${visible(word)}`)], [span(`    ${commandFor(shown, property)}`, 'dim')]]]
+}
+
+function commandFor({ constants: given, bugs, verdict }: CellCheck, property: string): string {
+  const isWitness = verdict === 'holds'
+  const defaults = program(stores).constants
+  const constants = Object.fromEntries(Object.entries(given).filter(([name, value]) => defaults[name] !== value))
+  return commandText(
+    'check',
+    [stores.name],
+    [...modelOptions({ constants, bugs, properties: isWitness ? [] : [property] }), ['--witness', isWitness && property]],
+  )
+}
+
+function document({ rows, cells, warnings }: TableResult): object {
+  return {
+    systems: rows.map(({ name, constants }) => ({
+      name,
+      constants,
+      promises: cells.flatMap(({ row, column, property, word, checks }) => {
+        const shown = checks.find(({ trace }) => trace !== null)
+        return row === name ? [{ promise: column, word, property, command: shown === undefined ? null : commandFor(shown, property) }] : []
+      }),
+    })),
+    warnings,
+  }
+}

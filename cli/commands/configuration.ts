@@ -1,0 +1,25 @@
+/** `--config`, which becomes part of the name of a specification, so that traces, queues and printed commands need to know nothing of it. */
+import { dirname, relative } from 'node:path'
+import type { Command as Commander } from 'commander'
+import { UserError } from '../../core/errors.ts'
+
+/** Adds the option to a command whose model is its argument, or else is given by `--model`. */
+export function withConfiguration(command: Commander, model: 'argument' | 'option'): Commander {
+  return command
+    .option('--config <file>', 'configuration of a TLA+ specification (default: the .cfg file beside it)')
+    .hook('preAction', () => {
+      const { config, model: given } = command.opts<{ config?: string; model?: string }>()
+      if (config === undefined) return
+      if (model === 'argument') command.processedArgs[0] = configured(command.processedArgs[0], config)
+      else if (given !== undefined) command.setOptionValue('model', configured(given, config))
+      else throw new UserError('bad-option', '--config needs the specification that it is for; add --model with its .tla file')
+    })
+}
+
+/** The path of the configuration is relative to the specification. */
+function configured(name: string | undefined, configuration: string): string {
+  if (/\.tla#/i.test(name ?? '')) throw new UserError('bad-option', `${name} names a configuration already; remove --config`)
+  if (name === undefined || !/\.tla$/i.test(name))
+    throw new UserError('bad-option', '--config is for TLA+ specifications, whose names end in .tla; remove it')
+  return `${name}#${relative(dirname(name), configuration)}`
+}

@@ -1,0 +1,101 @@
+/** `counterpoint explore`: walks the state space of a model in a browser. */
+import { join } from 'node:path'
+import { program } from '../../checker/index.ts'
+import { findIneffectiveOptions } from '../../checker/option-warnings.ts'
+import { UserError } from '../../core/errors.ts'
+import { openBrowser, startExplorer } from '../../reports/explorer/index.ts'
+import type { TraceDocument } from '../../api/traces.ts'
+import { assigned, type Command, collect } from './command.ts'
+import { withConfiguration } from './configuration.ts'
+import { requireWritableFolder } from '../output/files.ts'
+import { exitStatus, type Io, printingTo } from '../io.ts'
+import { loadModel } from '../loading/load-model.ts'
+import { whole } from '../quantities.ts'
+import { commandText, modelOptions, quoted } from '../output/reproduce.ts'
+import { freeName, saveTrace } from './trace-file.ts'
+import { warningsText } from '../output/warnings.ts'
+
+interface Flags {
+  readonly set?: readonly string[]
+  readonly bug?: readonly string[]
+  readonly property?: readonly string[]
+  readonly at?: string
+  readonly out?: string
+  readonly port?: number
+  readonly open?: boolean
+}
+
+export const defineExplore: Command = (command, io, end) => {
+  withConfiguration(command, 'argument')
+    .option('--set <name=value>', 'override a constant (repeatable)', collect)
+    .option('--bug <name>', 'enable a known bug, with constants small enough to expose it (repeatable)', collect)
+    .option('--property <name>', 'check only this property (repeatable)', collect)
+    .option('--at <link>', 'start at the state of this explorer link; links from earlier sessions work')
+    .option('--out <folder>', 'folder for saved traces (default: the current folder)')
+    .option('--port <n>', 'port on 127.0.0.1 (default: a free one)', port)
+    .option('--open', 'open the explorer in the default browser')
+    .addHelpText('after', help)
+    .action(async (name: string, flags: Flags) => end(await explore(name, flags, io)))
+}
+
+const help = `
+The server listens on 127.0.0.1 only, and answers only the page at the printed address. Ctrl-C stops it.
+
+Examples:
+  counterpoint explore raft
+  counterpoint explore transactions --bug lost-update --open
+  counterpoint explore ./my-model.ts --set nodes=3 --at 'path=0.2.1'
+
+Exit status: 0 stopped by Ctrl-C, 2 bad usage or input.`
+
+async function explore(name: string, { set = [], bug = [], property = [], ...flags }: Flags, io: Io): Promise<number> {
+  const hash = flags.at === undefined ? '' : hashOf(flags.at)
+  if (flags.out !== undefined) requireWritableFolder(flags.out, io.cwd)
+  const { model, file } = await loadModel(name, io.cwd)
+  const constants = assigned(set)
+  const [bugs, properties] = [[...new Set(bug)], [...new Set(property)]]
+  const instance = program(model, { constants, bugs, properties })
+  const command = commandText('explore', [name], modelOptions({ constants, bugs, properties }))
+  const save = (trace: TraceDocument): string => {
+    const name = freeName(join(flags.out ?? '', traceName(model.name)), io.cwd)
+    saveTrace(trace, name, io, { model, file })
+    return name
+  }
+  const explorer = await startExplorer(instance, { save, command, ...(flags.port !== undefined && { port: flags.port }) })
+  io.stderr.write(
+    warningsText(findIneffectiveOptions({ kind: 'assignments', flag: '--set', values: set }), { ...printingTo(io), colour: false }),
+  )
+  const url = `${explorer.url}${hash}`
+  io.stdout.write(`exploring ${model.name}; press Ctrl-C to stop\n${url}\n`)
+  if (flags.open === true && !(await openBrowser(url)))
+    io.stderr.write('cannot open a browser on this machine; open the address yourself\n')
+  let listened = (): void => {}
+  await new Promise<void>((resolve) => {
+    listened = io.onInterrupt(resolve)
+  })
+  listened()
+  await explorer.close()
+  return exitStatus.holds
+}
+
+/** A name that every shell and file system takes. */
+function traceName(model: string): string {
+  const plain = model.replace(/[^\w-]+/g, '-').replace(/^-+/, '')
+  return `${plain.slice(0, 60) || 'model'}-trace.json`
+}
+
+/** The place of a link, which is all of it that outlives a server. */
+function hashOf(link: string): string {
+  const place = link.slice(link.indexOf('#') + 1)
+  if (/(?:^|&)path=\d+(?:\.\d+)*(?:&|$)/.test(place) && /^[\w.&=~:-]*$/.test(place)) return `#${place}`
+  throw new UserError(
+    'bad-option',
+    `--at ${quoted(link)}: not an explorer link; expected one that ends in #path= and numbers, such as path=0.2.1`,
+  )
+}
+
+function port(text: string): number {
+  const value = whole(1)(text)
+  if (value < 65_536) return value
+  throw new UserError('bad-option', `--port ${value}: not a port; choose one from 1 to 65535`)
+}

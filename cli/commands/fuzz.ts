@@ -1,0 +1,112 @@
+/** `counterpoint fuzz`: takes random walks of a model on an implementation, and compares the outcome of every step with the model. */
+import { UserError } from '../../core/errors.ts'
+import { counted, plural } from '../../core/text/quantities.ts'
+import { type FuzzProgress, type FuzzResult, fuzz, showFuzz, targets } from '../../api/traces.ts'
+import { assigned, type Command, collect } from './command.ts'
+import { withConfiguration } from './configuration.ts'
+import { besideFiles, type OutputFile, requireOutputs } from '../output/files.ts'
+import { exitStatus, type Io, printingTo } from '../io.ts'
+import { loadModel, looksLikeFile } from '../loading/load-model.ts'
+import { whole } from '../quantities.ts'
+import { targetOptions } from './replay-on.ts'
+import { type CommandOption, commandText } from '../output/reproduce.ts'
+import { targetOf } from './target-of.ts'
+import { saveTrace } from './trace-file.ts'
+import { warningsText } from '../output/warnings.ts'
+import { watched } from '../output/with-progress.ts'
+
+interface Flags {
+  readonly on?: string
+  readonly level?: string
+  readonly target?: string
+  readonly set?: readonly string[]
+  readonly bug?: readonly string[]
+  readonly runs?: number
+  readonly steps?: number
+  readonly seed?: number
+  readonly out?: string
+  readonly json?: boolean
+}
+
+const statuses = { conforms: exitStatus.holds, diverged: exitStatus.violated, inconclusive: exitStatus.inconclusive } as const
+
+export const defineFuzz: Command = (command, io, end) => {
+  withConfiguration(command, 'argument')
+    .option('--on <target>', `${targets.map(({ name }) => name).join(', ')}, or a file with an implementation as its default export`)
+    .option('--level <level>', "target setting, such as the isolation level 'repeatable read'")
+    .option('--target <url>', 'URL of your own server; only objects of this run are changed (default: private)')
+    .optionsGroup('Walks:')
+    .option('--set <name=value>', 'override a constant of the model (repeatable)', collect)
+    .option('--bug <name>', 'enable a known bug of the model, with constants that expose it (repeatable)', collect)
+    .option('--runs <n>', 'number of walks (default: 100)', whole(1))
+    .option('--steps <n>', 'maximum number of steps per walk (default: 30)', whole(1))
+    .option('--seed <n>', 'seed of the first walk, increased by 1 for each further walk (default: 1)', whole(0))
+    .optionsGroup('Output:')
+    .option('--out <file>', 'save the smallest diverging walk, for replay --on')
+    .option('--json', 'print the result as a single JSON document')
+    .addHelpText('after', help)
+    .action(async (name: string, flags: Flags) => end(await runFuzz(name, flags, io)))
+}
+
+const help = `
+Examples:
+  counterpoint fuzz grow-only-counter --on yjs --runs 200
+  counterpoint fuzz ./lease-model.ts --on ./lease-lock.ts --seed 7 --out diverged.json
+  counterpoint replay diverged.json --on ./lease-lock.ts
+
+Exit status: 0 no walk diverged, 1 one did, 2 bad usage or input, 3 inconclusive, 130 interrupted.`
+
+async function runFuzz(name: string, flags: Flags, given: Io): Promise<number> {
+  const { on, level, target: url, set = [], bug = [], runs = 100, steps = 30, seed = 1, out, json = false } = flags
+  const writes: readonly OutputFile[] = [['--out', out]]
+  const io = besideFiles(given, writes, json)
+  if (on === undefined) throw new UserError('bad-option', 'no implementation given; add --on TARGET or --on ./my-lock.ts')
+  const options = { ...(level !== undefined && { level }), ...(url !== undefined && { url }) }
+  const [loaded, target] = [await loadModel(name, io.cwd), await targetOf(on, options, io.cwd)]
+  requireOutputs(
+    writes,
+    [
+      ['model', loaded.file],
+      ['implementation', looksLikeFile(on) ? on : null],
+    ],
+    io.cwd,
+  )
+  const walking = { constants: assigned(set), bugs: [...new Set(bug)], runs, steps, seed }
+  const result = await watched(io, json && !io.stderr.isTTY, ({ signal, say }) =>
+    fuzz(loaded.model, target, { ...options, ...walking, signal, onWalk: (walks) => say(progressText(walks, runs)) }),
+  )
+  const { divergence } = result
+  if (out !== undefined && divergence !== null) saveTrace(divergence.trace, out, io, loaded)
+  if (json) io.stdout.write(`${JSON.stringify(result, null, 2)}\n`)
+  else {
+    const printing = printingTo(io)
+    const shown = showFuzz(result, { width: printing.width, colours: printing.colour })
+    io.stdout.write(`${shown}${warningsText(result.warnings, printing)}\n${hints(name, flags, result)}`)
+  }
+  return result.interrupted ? exitStatus.interrupted : statuses[result.verdict]
+}
+
+const barWidth = 20
+
+function progressText({ phase, walks, steps }: FuzzProgress, runs: number): string {
+  if (phase === 'shrink') return `diverged; minimizing the walk: ${plural(walks, 'try', 'tries')}, now ${plural(steps, 'step')}`
+  const done = Math.floor((barWidth * walks) / runs)
+  return `${'█'.repeat(done)}${'░'.repeat(barWidth - done)} ${counted(walks)} of ${plural(runs, 'walk')}, ${plural(steps, 'step')}`
+}
+
+/** The commands that do it again: of a divergence, its walk alone. */
+function hints(model: string, flags: Flags, { divergence, seed }: FuzzResult): string {
+  const { set = [], bug = [], runs, steps, out } = flags
+  const options: readonly CommandOption[] = [
+    ...targetOptions(flags),
+    ...set.map((one) => ['--set', one] as const),
+    ...bug.map((one) => ['--bug', one] as const),
+    ['--runs', divergence === null ? runs : 1],
+    ['--steps', steps],
+    ['--seed', divergence?.seed ?? seed],
+  ]
+  const reproduce = `reproduce: ${commandText('fuzz', [model], options)}\n`
+  if (divergence === null) return reproduce
+  if (out === undefined) return `to save this walk and replay it, add --out FILE\n${reproduce}`
+  return `replay: ${commandText('replay', [out], targetOptions(flags))}\n${reproduce}`
+}

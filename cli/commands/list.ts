@@ -1,0 +1,163 @@
+/** `counterpoint list`: what there is to check. */
+import { type Bug, type ConstantInfo, describeConstants, type Model, type PropertyKind, program, requireTables } from '../../checker/index.ts'
+import { plural } from '../../core/text/quantities.ts'
+import { printed, type StyledText, span, textWidth, visible, wrap } from '../../core/text/text.ts'
+import { models } from '../../models/index.ts'
+import { mentions, modelsCalled, themes } from '../../models/themes.ts'
+import type { Command } from './command.ts'
+import { withConfiguration } from './configuration.ts'
+import { exitStatus, type Printing, printingTo } from '../io.ts'
+import { loadModel, looksLikeFile } from '../loading/load-model.ts'
+import { titleOf } from '../output/summary.ts'
+
+interface Described {
+  readonly name: string
+  readonly about: string
+  readonly source: string
+  readonly constants: readonly ConstantInfo[]
+  readonly bugs: readonly ({ readonly name: string } & Bug)[]
+  readonly properties: readonly { readonly name: string; readonly kind: PropertyKind; readonly sentence: string }[]
+  readonly tables: readonly {
+    readonly name: string
+    readonly about: string
+    readonly source: string
+    readonly rows: readonly string[]
+    readonly columns: readonly string[]
+  }[]
+  readonly covers: readonly string[]
+  readonly omits: readonly { readonly what: string; readonly why: string }[]
+}
+
+export const defineList: Command = (command, io, end) => {
+  withConfiguration(command, 'argument')
+    .option('--json', 'print the result as a single JSON document')
+    .addHelpText(
+      'after',
+      '\nExamples:\n  counterpoint list\n  counterpoint list raft\n  counterpoint list "session affinity"\n  counterpoint list ./my-model.ts',
+    )
+    .action(async (name: string | undefined, { json }: { readonly json?: boolean }) => {
+      const chosen = name === undefined ? models : await modelsFor(name, io.cwd)
+      const printing = printingTo(io)
+      if (json) io.stdout.write(`${JSON.stringify({ models: chosen.map(describe) }, null, 2)}\n`)
+      else if (name !== undefined && chosen.length === 1) io.stdout.write(chosen.map((model) => text(describe(model), printing)).join('\n'))
+      else io.stdout.write(contents(chosen, printing))
+      end(exitStatus.holds)
+    })
+}
+
+/** A model by its name or file; or all that people call so, such as "split brain"; or else all whose pages say it. */
+async function modelsFor(name: string, cwd: string): Promise<readonly Model[]> {
+  if (looksLikeFile(name) || models.some((model) => model.name === name)) return [await checkedModel(name, cwd)]
+  const called = modelsCalled(name)
+  const found = models.filter((model) => (called.length > 0 ? called.includes(model.name) : says(model, name)))
+  return found.length > 0 ? found : [await checkedModel(name, cwd)]
+}
+
+/** Whether a model says something of itself, its known bugs or its tables. */
+function says({ about, source, covers, omits, bugs, tables }: Model, text: string): boolean {
+  const sentences = [about, source, ...covers, ...Object.entries(omits).flat()]
+  const ofBugs = Object.entries(bugs).flatMap(([name, bug]) => [name, bug.about, bug.source ?? ''])
+  const ofTables = Object.values(tables).flatMap(({ rows, columns }) => [...Object.keys(rows), ...Object.keys(columns)])
+  return [...sentences, ...ofBugs, ...ofTables].some((one) => mentions(one, text))
+}
+
+/** Models by theme, a line each. */
+function contents(chosen: readonly Model[], { width, colour }: Printing): string {
+  const margin = Math.max(...chosen.map(({ name }) => textWidth(name))) + 4
+  const blocks = Object.entries(themes).flatMap(([theme, named]): StyledText[][] => {
+    const within = chosen.filter(({ name }) => Object.hasOwn(named, name))
+    const lines = within.flatMap(({ name, about }) =>
+      wrap([span(`  ${name}`.padEnd(margin), 'bold'), span(visible(about))], { width, indent: margin }),
+    )
+    return within.length === 0 ? [] : [[[span(theme, 'dim')], ...lines, []]]
+  })
+  const more = wrap([span('counterpoint list MODEL shows the constants, known bugs, properties and tables of one')], { width })
+  return printed([...blocks.flat(), ...more], colour)
+}
+
+/** Tests have seen that the tables of this package fit their models; those of a user may not. */
+async function checkedModel(name: string, cwd: string): Promise<Model> {
+  const { model, file } = await loadModel(name, cwd)
+  if (file !== null) requireTables(model)
+  return model
+}
+
+function describe(model: Model): Described {
+  const { properties } = program(model)
+  return {
+    name: model.name,
+    about: model.about,
+    source: model.source,
+    constants: describeConstants(model.constants),
+    bugs: Object.entries(model.bugs).map(([name, bug]) => ({ name, ...bug })),
+    properties: [...properties].map(([name, { kind, sentence }]) => ({ name, kind, sentence })),
+    tables: Object.entries(model.tables).map(([name, { about, source = '', rows, columns }]) => ({
+      name,
+      about,
+      source,
+      rows: Object.keys(rows),
+      columns: Object.keys(columns),
+    })),
+    covers: model.covers,
+    omits: Object.entries(model.omits).map(([what, why]) => ({ what, why })),
+  }
+}
+
+function text(model: Described, { width, colour }: Printing): string {
+  const sections: StyledText[][] = [
+    section('source', model.source === '' ? [] : [['', model.source]], width),
+    section(
+      'constants',
+      model.constants.map(({ name, default: value, range, about }) => [name, `${value} (${range})${about === '' ? '' : `; ${about}`}`]),
+      width,
+    ),
+    section(
+      'bugs',
+      model.bugs.map(({ name, about, violates }) => [name, `${about}${violates === undefined ? '' : ` (violates ${violates})`}`]),
+      width,
+    ),
+    section(
+      'properties',
+      model.properties.map(({ name, kind, sentence }) => [name, `${kind}${sentence === '' ? '' : `: ${sentence}`}`]),
+      width,
+    ),
+    section(
+      'tables',
+      model.tables.map(({ name, about, rows, columns }) => [
+        name,
+        `${about} (${plural(rows.length, 'row')}, ${plural(columns.length, 'column')})`,
+      ]),
+      width,
+    ),
+    sentences('covers', model.covers, width),
+    sentences(
+      'omits',
+      model.omits.map(({ what, why }) => `${what}: ${why}`),
+      width,
+    ),
+  ]
+  const title = wrap(titleOf(model), { width, indent: 2 })
+  return printed([...title, ...sections.flat()], colour)
+}
+
+/** One below the other, each from a new line. */
+function sentences(name: string, texts: readonly string[], width: number): StyledText[] {
+  return section(
+    name,
+    texts.map((text) => ['-', text]),
+    width,
+  )
+}
+
+/** Names to the left and what they mean beside them, or below where the name is long. */
+function section(name: string, entries: readonly (readonly [string, string])[], width: number): StyledText[] {
+  const margin = 14
+  const column = Math.min(Math.max(0, ...entries.map(([entry]) => textWidth(entry) + 2)), 24)
+  const lines = entries.flatMap(([entry, about]): StyledText[] => {
+    const meaning = wrap([span(visible(about))], { width: width - margin - column })
+    const beside = textWidth(entry) + 2 <= column || entry === ''
+    const first: StyledText = [span(visible(entry).padEnd(column)), ...((beside ? meaning[0] : undefined) ?? [])]
+    return [first, ...meaning.slice(beside ? 1 : 0).map((line) => [span(' '.repeat(column)), ...line])]
+  })
+  return lines.map((line, i) => [span(`  ${(i === 0 ? name : '').padEnd(margin - 2)}`, 'dim'), ...line])
+}

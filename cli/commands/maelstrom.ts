@@ -1,0 +1,153 @@
+/** `counterpoint maelstrom`: runs programs that speak Maelstrom's protocol under many schedules. */
+import { Option } from 'commander'
+import { UserError } from '../../core/errors.ts'
+import {
+  jsonText,
+  type MaelstromOptions,
+  type MaelstromResult,
+  maelstromClocks,
+  maelstromStrategies,
+  maelstromWorkloads,
+  readSchedule,
+  replayMaelstrom,
+  runMaelstrom,
+  showMaelstrom,
+  writeSchedule,
+} from '../../api/traces.ts'
+import type { Command } from './command.ts'
+import { besideFiles, type InputFile, type OutputFile, readText, requireOutputs, saveText } from '../output/files.ts'
+import { exitStatus, type Io, printingTo } from '../io.ts'
+import { duration, whole } from '../quantities.ts'
+import { quoted } from '../output/reproduce.ts'
+import { warningsText } from '../output/warnings.ts'
+import { watched } from '../output/with-progress.ts'
+
+interface Flags {
+  readonly bin?: string
+  readonly workload?: string
+  readonly nodes?: number
+  readonly clients?: number
+  readonly ops?: number
+  readonly level?: string
+  readonly seed?: number
+  readonly schedules?: number
+  readonly strategy?: NonNullable<MaelstromOptions['strategy']>
+  readonly drops?: number
+  readonly duplicates?: number
+  readonly partitions?: number
+  readonly clock?: NonNullable<MaelstromOptions['clock']>
+  readonly timeLimit?: number
+  readonly replay?: string
+  readonly out?: string
+  readonly json?: boolean
+}
+
+const statuses = { holds: exitStatus.holds, violated: exitStatus.violated, inconclusive: exitStatus.inconclusive } as const
+
+export const defineMaelstrom: Command = (command, io, end) => {
+  command
+    .option('--bin <program>', 'the node to run: a JavaScript file, or a program in any language')
+    .addOption(new Option('--workload <name>', 'what the clients do, which also selects the check').choices(maelstromWorkloads))
+    .option('--nodes <n>', 'number of nodes (default: 3)', whole(1))
+    .option('--clients <n>', 'number of clients, each connected to one node (default: the number of nodes)', whole(1))
+    .option('--ops <n>', 'operations of all clients together per schedule (default: 20)', whole(1))
+    .option('--level <level>', 'isolation level for transactions (default: strict-serializable)')
+    .optionsGroup('Schedules:')
+    .option('--schedules <n>', 'number of schedules (default: 20)', whole(1))
+    .option('--seed <n>', 'seed of the first schedule, increased by 1 for each further one (default: 1)', whole(0))
+    .addOption(new Option('--strategy <name>', 'how schedules are chosen (default: delays)').choices(maelstromStrategies))
+    .option('--drops <n>', 'maximum number of lost messages between nodes per schedule', whole(0))
+    .option('--duplicates <n>', 'maximum number of duplicated messages between nodes per schedule', whole(0))
+    .option('--partitions <n>', 'maximum number of network partitions per schedule', whole(0))
+    .addOption(
+      new Option('--clock <clock>', 'virtual: the schedule controls the time, for Node programs only (default: auto)').choices(
+        maelstromClocks,
+      ),
+    )
+    .option('--time-limit <duration>', 'maximum total running time, such as 30s or 5m', duration)
+    .optionsGroup('Output:')
+    .option('--out <file>', 'save the smallest schedule that shows a violation')
+    .option('--replay <file>', 'replay a schedule saved with --out')
+    .option('--json', 'print the result as a single JSON document')
+    .addHelpText('after', help)
+    .action(async (args: readonly string[], flags: Flags) => end(await maelstrom(args, flags, io)))
+}
+
+const help = `
+Examples:
+  counterpoint maelstrom --bin ./node.js --workload lin-kv
+  counterpoint maelstrom --bin ./node.js --workload broadcast --drops 3 --out lost.json
+  counterpoint maelstrom --replay lost.json
+
+Exit status: 0 no violation, 1 violated (a client saw an invalid result, or a
+node exited or broke the protocol), 2 bad usage or input, 3 inconclusive.`
+
+async function maelstrom(args: readonly string[], flags: Flags, given: Io): Promise<number> {
+  const { out, json = false } = flags
+  const writes: readonly OutputFile[] = [['--out', out]]
+  const io = besideFiles(given, writes, json)
+  requireOutputs(writes, [['schedule', flags.replay], ...programFiles(flags.bin, args)], io.cwd)
+  const found = await watched(io, json, ({ signal, say }) =>
+    ran(args, flags, io, { signal, onRun: ({ kind, count }) => say(progressText(kind, count)) }),
+  )
+  const hasUnusedArguments = flags.replay !== undefined && args.length > 0
+  const unused = hasUnusedArguments ? ['The arguments for the program have no effect with --replay: the schedule file sets them.'] : []
+  const result: MaelstromResult = { ...found, warnings: [...found.warnings, ...unused] }
+  const { document } = result
+  const isSaved = out !== undefined && document !== null && saved(writeSchedule(document), out, io)
+  io.stdout.write(json ? jsonText(documentOf(result)) : text(result, flags, isSaved, io))
+  return result.interrupted ? exitStatus.interrupted : statuses[result.verdict]
+}
+
+function progressText(kind: 'schedule' | 'shrink', count: number): string {
+  return kind === 'schedule' ? `schedule ${count + 1}` : `violation found; minimizing the schedule: run ${count + 1}`
+}
+
+function ran(
+  args: readonly string[],
+  flags: Flags,
+  { cwd: folder }: Io,
+  watching: Pick<MaelstromOptions, 'signal' | 'onRun'>,
+): Promise<MaelstromResult> {
+  const { bin, workload, replay, timeLimit, out, json: _, ...rest } = flags
+  const common = { folder, ...watching, ...(timeLimit === undefined ? {} : { timeLimitMs: timeLimit }) }
+  if (replay !== undefined) {
+    const given = workload !== undefined ? 'workload' : Object.keys(rest)[0]
+    if (given !== undefined) throw new UserError('bad-option', `--${given} cannot be combined with --replay: the schedule file sets it`)
+    const schedule = readSchedule(readText(replay, folder, 'a schedule saved with --out'), replay)
+    requireOutputs([['--out', out]], programFiles(schedule.bin, schedule.args), folder)
+    return replayMaelstrom(schedule, { ...common, ...(bin === undefined ? {} : { bin }) })
+  }
+  if (bin === undefined) throw new UserError('bad-option', 'no program given; add --bin PROGRAM, or --replay FILE')
+  if (workload === undefined)
+    throw new UserError('bad-option', `no workload given; choose one with --workload: ${maelstromWorkloads.join(', ')}`)
+  return runMaelstrom({ bin, args, workload, ...rest, ...common })
+}
+
+/** Arguments of an interpreter are files, too. */
+function programFiles(bin: string | undefined, args: readonly string[]): readonly InputFile[] {
+  return [bin, ...args].map((file): InputFile => ['program', file])
+}
+
+function saved(document: string, out: string, io: Io): true {
+  saveText(document, out, io)
+  return true
+}
+
+function text(result: MaelstromResult, { out, replay }: Flags, isSaved: boolean, io: Io): string {
+  const printing = printingTo(io)
+  const lines = [showMaelstrom(result, { width: printing.width, colours: printing.colour }), warningsText(result.warnings, printing)]
+  if (isSaved && out !== undefined) lines.push(`replay: counterpoint maelstrom --replay ${quoted(out)}\n`)
+  else if (result.document !== null && replay === undefined) lines.push('to save this schedule and replay it, add --out FILE\n')
+  return lines.join('')
+}
+
+function documentOf({ run, document, ...result }: MaelstromResult): object {
+  return {
+    ...result,
+    wrong: run?.wrong ?? null,
+    seed: run?.seed ?? null,
+    history: run?.history ?? [],
+    schedule: document,
+  }
+}

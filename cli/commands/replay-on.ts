@@ -1,0 +1,203 @@
+/** `counterpoint replay --on`: takes the steps of a trace on a real system. */
+import { dirname, resolve } from 'node:path'
+import { countBy } from '../../core/collections.ts'
+import { isUserError, thrownText, UserError } from '../../core/errors.ts'
+import { redactUrl } from '../../core/redact.ts'
+import { counted, plural } from '../../core/text/quantities.ts'
+import { walkOn } from '../../traces/fuzz/walked-target.ts'
+import {
+  ReadyTarget,
+  type RealRun,
+  type RealVerdict,
+  type RecordedRun,
+  type Replay,
+  recordedRun,
+  replayOn,
+  reportHtml,
+  type Scenario,
+  saveHistory,
+  scenarioOf,
+  showRun,
+  type Target,
+  traceReport,
+  writeHistory,
+} from '../../api/traces.ts'
+import { besideFiles, type OutputFile, requireOutputs, saveText } from '../output/files.ts'
+import { interruptible } from '../interrupt.ts'
+import { exitStatus, type Io, type Printing } from '../io.ts'
+import { looksLikeFile } from '../loading/load-model.ts'
+import { afterReplay } from '../output/next-commands.ts'
+import { silentProgress } from '../output/progress.ts'
+import { type CommandOption, commandText, quoted } from '../output/reproduce.ts'
+import { targetOf } from './target-of.ts'
+import { type OpenedTrace, saveTrace } from './trace-file.ts'
+import { warningsText } from '../output/warnings.ts'
+
+export interface RealFlags {
+  readonly model?: string
+  readonly on?: string
+  readonly level?: string
+  readonly target?: string
+  readonly keep?: boolean
+  readonly out?: string
+  readonly record?: string
+  readonly html?: string
+  readonly runs?: number
+}
+
+const statuses: Readonly<Record<RealVerdict, number>> = {
+  reproduced: exitStatus.violated,
+  prevented: exitStatus.holds,
+  conforms: exitStatus.holds,
+  diverged: exitStatus.inconclusive,
+  inconclusive: exitStatus.inconclusive,
+}
+
+export interface RealRequest {
+  /** The file of the trace, as the user named it. */
+  readonly file: string
+  readonly replayed: OpenedTrace
+  readonly flags: RealFlags
+  readonly json: boolean
+}
+
+export async function replayOnTarget({ file, replayed, flags, json }: RealRequest, printing: Printing, given: Io): Promise<number> {
+  const { level, target: url, keep, on = '' } = flags
+  const writes = (['out', 'record', 'html'] as const).map((name): OutputFile => [`--${name}`, flags[name]])
+  const io = besideFiles(given, writes, json)
+  const options = { ...(level !== undefined && { level }), ...(url !== undefined && { url }), ...(keep !== undefined && { keep }) }
+  const target = await targetOf(on, options, io.cwd)
+  if (!target.models.includes(replayed.trace.model))
+    throw new UserError(
+      'bad-option',
+      `--on ${target.name} replays traces of ${target.models.join(', ')}; this trace is of ${replayed.trace.model}`,
+    )
+  requireOutputs(writes, [...replayed.reads, ['implementation', looksLikeFile(on) ? on : null]], io.cwd)
+  const interrupted = interruptible(io, silentProgress(), 'after this step')
+  const ready = new ReadyTarget(target, options, `--on ${target.name}`)
+  try {
+    const scenario = scenarioOf(target, replayed)
+    const runs = await replays({ target, ready, scenario, replayed, count: flags.runs ?? 1 }, interrupted.signal)
+    const [first] = runs
+    // Ctrl-C reaches what is being started, too, and ends it.
+    if (first === undefined) return exitStatus.interrupted
+    const run = runs.find(({ verdict }) => verdict !== first.verdict) ?? first
+    // A walk may have ended on another branch.
+    const recorded = recordedRun(run, replayed.trace.kind === 'path' ? { steps: [] } : scenario)
+    const kept = keep ? ready.where : null
+    const { warnings } = ready
+    const notes = [
+      ...(runs.length > 1 ? [`${plural(runs.length, 'run')}: ${tallyText(runs)}`] : []),
+      ...saved({ file, replayed, flags, json }, run, recorded, warnings, io),
+      ...(kept === null ? [] : [`kept: ${kept}`]),
+    ]
+    io.stdout.write(
+      json
+        ? `${JSON.stringify({ ...documentOf(run), ...(runs.length > 1 && { runs: tally(runs) }), kept, warnings }, null, 2)}\n`
+        : `${showRun(recorded, { width: printing.width, colours: printing.colour })}${warningsText(warnings, printing)}${notes.map((line) => `${line}\n`).join('')}`,
+    )
+    if (interrupted.signal.aborted) return exitStatus.interrupted
+    return run === first ? statuses[run.verdict] : exitStatus.inconclusive
+  } finally {
+    await ready.close()
+    interrupted.end()
+  }
+}
+
+interface Repeated {
+  readonly target: Target
+  readonly ready: ReadyTarget
+  readonly scenario: Scenario
+  readonly replayed: Replay
+  readonly count: number
+}
+
+/** None, where the target could not be opened before Ctrl-C. */
+async function replays({ target, ready, scenario, replayed, count }: Repeated, signal: AbortSignal): Promise<readonly RealRun[]> {
+  const runs: RealRun[] = []
+  while (runs.length < count && !(signal.aborted && runs.length > 0)) {
+    try {
+      const { adapter, begin } = await ready.ready(scenario, replayed)
+      const run =
+        replayed.trace.kind === 'path'
+          ? await walkOn(target, { adapter, begin }, replayed, signal)
+          : await replayOn(adapter, scenario, { signal, begin })
+      runs.push(run)
+      // What has kept this one from a verdict, such as a server that is gone, would keep the others.
+      if (run.verdict === 'inconclusive') break
+    } catch (error) {
+      if (signal.aborted) break
+      if (isUserError(error)) throw error
+      throw new UserError('bad-option', `${ready.called}: ${thrownText(error)}`)
+    }
+  }
+  return runs
+}
+
+function tally(runs: readonly RealRun[]): Readonly<Record<string, number>> {
+  return countBy(runs, ({ verdict }) => verdict)
+}
+
+function tallyText(runs: readonly RealRun[]): string {
+  return Object.entries(tally(runs))
+    .map(([verdict, count]) => `${counted(count)} ${verdict}`)
+    .join(', ')
+}
+
+function documentOf({ target, scenario, verdict, reason, at, steps, history, judged, seconds }: RealRun): object {
+  return {
+    target,
+    scenario,
+    verdict,
+    reason,
+    step: at === null ? null : (steps[at]?.planned.of ?? null),
+    steps: steps.map(({ planned, outcome, completed, isAllowed, facts }) => ({
+      step: planned.of,
+      text: planned.text,
+      allowed: planned.allowed,
+      outcome,
+      completed,
+      isAllowed,
+      facts,
+    })),
+    history,
+    judged,
+    seconds,
+  }
+}
+
+/** Writes what the flags ask for, and says what that is. */
+function saved({ file, replayed, flags }: RealRequest, run: RealRun, recorded: RecordedRun, warnings: readonly string[], io: Io): string[] {
+  const { out, record, html } = flags
+  const said: string[] = []
+  const trace = { ...replayed.trace, real: recorded }
+  if (out !== undefined) {
+    if (out === '-') saveText(writeHistory(run.history, 'counterpoint'), out, io)
+    else saveHistory(run.history, resolve(io.cwd, out))
+    said.push(`client history: ${out}`)
+  }
+  if (record !== undefined) {
+    saveTrace(trace, record, io, {
+      model: replayed.program.model,
+      file: trace.file === undefined ? null : resolve(io.cwd, dirname(file), trace.file),
+    })
+    said.push(`trace with all outcomes: counterpoint show ${quoted(record)}`)
+  }
+  if (html !== undefined) {
+    const command = commandText('replay', [file], targetOptions(flags))
+    const next = afterReplay({ file, model: flags.model, target: targetOptions(flags), html })
+    const report = traceReport({ ...replayed, trace }, { command, next })
+    saveText(reportHtml({ ...report, header: { ...report.header, warnings } }), html, io, '--html')
+    said.push(`open ${quoted(html)} in a browser`)
+  }
+  return said
+}
+
+/** On what the steps are taken. */
+export function targetOptions({ on, level, target }: RealFlags): readonly CommandOption[] {
+  return [
+    ['--on', on],
+    ['--level', level],
+    ['--target', target && redactUrl(target)],
+  ]
+}

@@ -1,0 +1,116 @@
+/** `counterpoint replay`: re-executes a trace in its model, and tells whether what it shows still occurs. */
+import type { Verdict } from '../../checker/index.ts'
+import { UserError } from '../../core/errors.ts'
+import { plural } from '../../core/text/quantities.ts'
+import { printed, span, visible, wrap } from '../../core/text/text.ts'
+import { findingText, type Replay, targets } from '../../api/traces.ts'
+import type { Command } from './command.ts'
+import { withConfiguration } from './configuration.ts'
+import { exitStatus, type Printing, printingTo } from '../io.ts'
+import { whole } from '../quantities.ts'
+import { type RealFlags, replayOnTarget } from './replay-on.ts'
+import { quoted } from '../output/reproduce.ts'
+import { verdictMarks } from '../output/summary.ts'
+import { openTrace } from './trace-file.ts'
+
+interface Flags extends RealFlags {
+  readonly json?: boolean
+}
+
+export const defineReplay: Command = (command, io, end) => {
+  withConfiguration(command, 'option')
+    .option('--model <model>', 'model name or file (default: the model that the trace names)')
+    .option('--json', 'print the result as a single JSON document')
+    .optionsGroup('On a real system:')
+    .option('--on <target>', `run the steps on this system: ${targets.map(({ name }) => name).join(', ')}, or a file`)
+    .option('--level <level>', "target setting, such as the isolation level 'repeatable read'")
+    .option('--target <url>', 'URL of your own server; only objects of this run are changed (default: private)')
+    .option('--runs <n>', 'number of runs, each from the initial state (default: 1)', whole(1))
+    .option('--keep', "keep the schema, or the private server's folder, after the run")
+    .option('--out <file>', 'save the client history, for verify (.edn or .json)')
+    .option('--record <file>', 'save the trace with the outcome of every step, for show and replay')
+    .option('--html <file>', 'write an HTML report that shows model and system side by side')
+    .addHelpText('after', help)
+    .action(async (file: string, flags: Flags) => {
+      const replayed = await openTrace(file, io.cwd, flags.model)
+      const printing = printingTo(io)
+      if (flags.on !== undefined) return end(await replayOnTarget({ file, replayed, flags, json: flags.json === true }, printing, io))
+      const given = (['level', 'target', 'runs', 'keep', 'out', 'record', 'html'] as const).find((name) => flags[name] !== undefined)
+      if (given !== undefined)
+        throw new UserError('bad-option', `--${given} requires a real system; name one with --on, or remove --${given}`)
+      io.stdout.write(flags.json ? `${JSON.stringify(document(replayed), null, 2)}\n` : text(replayed, file, printing))
+      end(exitStatus[verdictOf(replayed)])
+    })
+}
+
+const help = `
+Examples:
+  counterpoint replay trace.json
+  counterpoint replay trace.json --model ./fixed-model.ts
+  counterpoint replay trace.json --on postgres --level 'repeatable read'
+
+Exit status: 0 the violation no longer occurs, 1 it still does, 2 the trace does not fit the model.
+On a real system: 0 prevented, 1 reproduced, 3 diverged from the model, or inconclusive.`
+
+/** A witness that is gone does not mean that there is none: that would take a check. */
+function verdictOf({ trace, finding }: Replay): Verdict {
+  if (trace.kind === 'path') return 'holds'
+  if (trace.kind === 'sometimes') return finding === null ? 'inconclusive' : 'holds'
+  return finding === null ? 'holds' : 'violated'
+}
+
+function document(replayed: Replay): Readonly<Record<string, unknown>> {
+  const { trace, finding, refused } = replayed
+  const { model, constants, bugs, property, kind, steps, loop } = trace
+  return {
+    model,
+    constants,
+    bugs,
+    property,
+    kind,
+    verdict: verdictOf(replayed),
+    steps: steps.length,
+    ...(loop !== undefined && { loop, refused: refused ?? null }),
+    part: finding?.part ?? null,
+    message: finding?.message ?? null,
+    warnings: [],
+  }
+}
+
+function text(replayed: Replay, file: string, { width, colour }: Printing): string {
+  const { trace, finding, refused } = replayed
+  const verdict = verdictOf(replayed)
+  const { mark, style } = verdictMarks[verdict]
+  const steps = `${plural(trace.steps.length, 'step')} of model ${trace.model} replayed${lassoText(trace)}`
+  const word =
+    trace.kind === 'sometimes'
+      ? finding
+        ? 'still witnessed'
+        : 'no longer witnessed by this trace'
+      : finding
+        ? 'still violated'
+        : 'no longer violated by this trace'
+  if (trace.kind === 'path' && trace.real !== undefined) {
+    const told = wrap([span(`${steps}: the model allows them, but an implementation diverged: ${visible(trace.message)}`)], {
+      width,
+      indent: 2,
+    })
+    return `${printed(told, colour)}replay them on an implementation: counterpoint replay ${quoted(file)} --on TARGET\n`
+  }
+  const what =
+    trace.kind === 'path'
+      ? [span(`${mark} the model allows it`, ['bold', style]), span(`; it ${visible(trace.message)}`)]
+      : [
+          span(`${mark} ${trace.property}`, ['bold', style]),
+          span(
+            ` is ${word}${finding === null ? (refused === undefined ? '' : `: ${visible(refused)}`) : `: ${visible(findingText(finding))}`}`,
+          ),
+        ]
+  const lines = wrap(what, { width, indent: 2 })
+  return `${steps}\n${printed(lines, colour)}draw it: counterpoint show ${quoted(file)}\n`
+}
+
+function lassoText({ steps, loop }: Replay['trace']): string {
+  if (loop === undefined) return ''
+  return loop === steps.length ? ', then stuttering forever' : `, those after step ${loop} repeated forever`
+}

@@ -1,0 +1,59 @@
+/** Runs a check in slices, between which progress is drawn and an interrupt can be heard. */
+import { addOptionWarnings, checkedProgram, exploreWithoutOptionWarnings } from '../../checker/check.ts'
+import type { CheckResult, Model } from '../../checker/index.ts'
+import { checkOptionNames } from '../../checker/language/options.ts'
+import { foundBy } from '../../checker/search/result.ts'
+import { canShareWalks } from '../../checker/strategies/walk-batches.ts'
+import { pick } from '../../core/collections.ts'
+import { plural } from '../../core/text/quantities.ts'
+import { minimizingResult } from '../../traces/document/minimize.ts'
+import { inSlices, interruptible } from '../interrupt.ts'
+import { clock, type Io } from '../io.ts'
+import { progressBeside } from '../output/progress.ts'
+import type { CheckRequest } from '../output/reproduce.ts'
+
+export interface Searched {
+  readonly result: CheckResult
+  /** Whether what was found is minimized to the end; `null` where that was not asked for. */
+  readonly minimal: boolean | null
+}
+
+interface SearchRequest extends CheckRequest {
+  /** The number of threads to use; 1 by default. `workers` remains what the user asked for, if anything. */
+  readonly threads?: number
+}
+
+/** How long counterexamples are minimized at most; of tens of thousands of steps, each one would be tried with all others. */
+const minimizingMs = 10_000
+
+/**
+ * Searches, and minimizes what was found.
+ * @param signal ends it, in place of Ctrl-C
+ */
+export async function search(model: Model, given: SearchRequest, json: boolean, io: Io, signal?: AbortSignal): Promise<Searched> {
+  const { threads: workers = 1, ...asked } = given
+  const request = { ...asked, workers }
+  const { strategy = 'bfs', minimize = strategy !== 'bfs' } = request
+  const progress = progressBeside(json, io, strategy)
+  const interruption = signal === undefined ? interruptible(io, progress) : { signal, end: () => {} }
+  try {
+    const options = pick(request, checkOptionNames)
+    const isShared = workers > 1 && strategy !== 'bfs' && canShareWalks(checkedProgram(model, options), options)
+    const walked = isShared && (await (await import('../jobs/parallel-walks.ts')).walkTogether(model, request, progress, interruption.signal, io))
+    const run = exploreWithoutOptionWarnings(model, { ...options, ...(walked && { walked }), signal: interruption.signal })
+    const result = addOptionWarnings(await inSlices(run, progress.report), model, asked, true)
+    if (!minimize || foundBy(result).length === 0 || interruption.signal.aborted) return { result, minimal: null }
+    let stopped = false
+    const now = clock(io)
+    const end = now() + minimizingMs
+    const minimized = await inSlices(minimizingResult(model, result), (left) => {
+      progress.say(`minimizing the counterexample: ${plural(left, 'step')} left`)
+      stopped = interruption.signal.aborted || now() > end
+      return stopped ? 'stop' : undefined
+    })
+    return { result: minimized, minimal: !stopped }
+  } finally {
+    progress.clear()
+    interruption.end()
+  }
+}

@@ -1,0 +1,91 @@
+/** `counterpoint show`: draws a trace. */
+import { dirname, join } from 'node:path'
+import { visible } from '../../core/text/characters.ts'
+import { traceItf } from '../../traces/document/itf.ts'
+import { traceMermaid } from '../../traces/document/mermaid.ts'
+import { traceTlc } from '../../traces/document/tlc.ts'
+import { showReplay } from '../../traces/drawing/show.ts'
+import type { NextCommand } from '../../reports/html/document.ts'
+import { reportHtml } from '../../reports/html/report.ts'
+import { traceReport } from '../../reports/html/trace-report.ts'
+import type { Drawable, Replay, TraceReportOptions } from '../../api/traces.ts'
+import type { Command } from './command.ts'
+import { withConfiguration } from './configuration.ts'
+import { besideFiles, type OutputFile, requireOutputs, saveText } from '../output/files.ts'
+import { exitStatus, printingTo } from '../io.ts'
+import { afterShow, commandLines } from '../output/next-commands.ts'
+import { whole } from '../quantities.ts'
+import { quoted, reproduceCommand } from '../output/reproduce.ts'
+import { openDrawing } from './trace-file.ts'
+
+interface Flags {
+  readonly model?: string
+  readonly width?: number
+  readonly html?: string
+  readonly mermaid?: string
+  readonly itf?: string
+  readonly tlc?: string
+}
+
+/** Files to write instead of drawing. */
+const forms = {
+  html: (replayed: Replay | Drawable, options: TraceReportOptions): string => reportHtml(traceReport(replayed, options)),
+  mermaid: traceMermaid,
+  itf: traceItf,
+  tlc: traceTlc,
+} as const
+
+export const defineShow: Command = (command, io, end) => {
+  withConfiguration(command, 'option')
+    .option('--model <model>', 'model name or file (default: the model that the trace names)')
+    .option('--width <columns>', 'width of the drawing (default: that of the terminal, or 80)', whole(40))
+    .option('--html <file>', 'write a self-contained HTML report instead')
+    .option('--mermaid <file>', 'write a Mermaid sequence diagram instead')
+    .option('--itf <file>', 'write the states as ITF, the format of Apalache and Quint, instead')
+    .option('--tlc <file>', 'write the trace of a TLA+ specification for `tlc -loadTrace json` instead')
+    .addHelpText(
+      'after',
+      '\nExamples:\n  counterpoint show trace.json\n  counterpoint show trace.json --width 100 > report.txt\n  counterpoint show trace.json --html report.html',
+    )
+    .action(async (file: string, { model, width, ...flags }: Flags) => {
+      const asked = (['html', 'mermaid', 'itf', 'tlc'] as const).flatMap((form) =>
+        flags[form] === undefined ? [] : [{ form, to: flags[form] }],
+      )
+      const writes = asked.map(({ form, to }): OutputFile => [`--${form}`, to])
+      const replayed = await openDrawing(file, io.cwd, model)
+      requireOutputs(writes, replayed.reads, io.cwd)
+      const { stdout } = besideFiles(io, writes)
+      for (const { form, to } of asked) {
+        const options = { command: commandOf(replayed, file, model), next: nextOf(replayed, file, model, to) }
+        saveText(forms[form](replayed, options), to, io, `--${form}`)
+        if (to !== '-') stdout.write(form === 'html' ? `open ${quoted(to)} in a browser\n` : `written: ${visible(to)}\n`)
+      }
+      if (asked.length === 0) {
+        const next = nextOf(replayed, file, model, 'report.html').slice(1)
+        io.stdout.write(`${showReplay(replayed, { ...printingTo(io), ...(width !== undefined && { width }) })}\n${commandLines(next)}`)
+      }
+      end(exitStatus.holds)
+    })
+}
+
+function nextOf(replayed: Replay | Drawable, file: string, model: string | undefined, html: string): readonly NextCommand[] {
+  const check = replayed.trace.kind === 'path' ? null : commandOf(replayed, file, model)
+  return afterShow({ file, model, html, isAllowed: !('outdated' in replayed), check })
+}
+
+/** The command that finds the same trace, or one like it. */
+function commandOf({ trace }: Pick<Replay, 'trace'>, file: string, model: string | undefined): string {
+  const { constants, bugs, property, kind, strategy, seed, fairness } = trace
+  // No search finds a path that shows nothing.
+  if (kind === 'path') return `counterpoint replay ${quoted(file)}`
+  return reproduceCommand({
+    model: model ?? (trace.file === undefined ? trace.model : file === '-' ? trace.file : join(dirname(file), trace.file)),
+    constants,
+    bugs,
+    ...(kind === 'sometimes' ? { witness: property } : { properties: [property] }),
+    // What somebody chose by hand, a search may well find, too.
+    strategy: strategy === 'by-hand' ? 'bfs' : strategy,
+    ...(seed !== null && { seed }),
+    ...(fairness === false && { fairness }),
+  })
+}

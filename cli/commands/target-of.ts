@@ -1,0 +1,19 @@
+/** The system that --on names: one that this package knows, or the default export of a user's file. */
+import { UserError } from '../../core/errors.ts'
+import { isTarget, type Target, type TargetOptions, targetNamed } from '../../api/traces.ts'
+import { requirePosix } from '../../io/posix.ts'
+import { type ExportKind, loadDefault, looksLikeFile } from '../loading/load-model.ts'
+
+/** @throws UserError for one that there is not, that is not installed, or that has no such level */
+export async function targetOf(name: string, options: TargetOptions, cwd: string): Promise<Target> {
+  const target = looksLikeFile(name) ? await loadDefault(name, cwd, targetKind) : targetNamed(name, options)
+  // Before the check for programs: installing them would not help.
+  if (!looksLikeFile(name) && !target.isInProcess && options.url === undefined)
+    requirePosix(`--on ${target.name}: a private server`, target.acceptsUrl ? 'give a server with --target, or run it in WSL' : undefined)
+  const missing = options.url === undefined ? target.missing() : null
+  if (missing === null) return target
+  const remedy = target.acceptsUrl ? ', or give a server with --target' : ''
+  throw new UserError('bad-option', `--on ${target.name}: not installed; ${missing}${remedy}`)
+}
+
+const targetKind: ExportKind<Target> = { is: isTarget, noun: 'implementation', made: 'implementation' }

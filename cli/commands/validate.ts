@@ -1,0 +1,125 @@
+/** `counterpoint validate`: is there a path of a model that explains the log of a real run? */
+import { findIneffectiveOptions } from '../../checker/option-warnings.ts'
+import { UserError } from '../../core/errors.ts'
+import { counted } from '../../core/text/quantities.ts'
+import type { LogHeader, ValidateOptions, Validation } from '../../api/traces.ts'
+import { readLog } from '../../traces/validation/log.ts'
+import { showValidation } from '../../traces/validation/show-validation.ts'
+import { validating } from '../../traces/validation/validate.ts'
+import { assigned, type Command, collect } from './command.ts'
+import { withConfiguration } from './configuration.ts'
+import { besideFiles, fileNamedIn, type OutputFile, readText, requireOutputs } from '../output/files.ts'
+import { inSlices, interruptible } from '../interrupt.ts'
+import { exitStatus, type Io, printingTo } from '../io.ts'
+import { type LoadedModel, loadModel, looksLikeFile } from '../loading/load-model.ts'
+import { progressBeside } from '../output/progress.ts'
+import { duration, elapsed, size, whole } from '../quantities.ts'
+import { quoted } from '../output/reproduce.ts'
+import { saveTrace } from './trace-file.ts'
+import { warningsText } from '../output/warnings.ts'
+
+interface Flags {
+  readonly model?: string
+  readonly set?: readonly string[]
+  readonly bug?: readonly string[]
+  readonly hidden?: readonly string[]
+  readonly maxHidden?: number
+  readonly maxStates?: number
+  readonly time?: number
+  readonly memory?: number
+  readonly json?: boolean
+  readonly out?: string
+}
+
+export const defineValidate: Command = (command, io, end) => {
+  withConfiguration(command, 'option')
+    .option('--model <model>', 'model name or file (default: the model that the header names)')
+    .option('--set <name=value>', 'override a constant (repeatable)', collect)
+    .option('--bug <name>', 'enable a known bug (repeatable)', collect)
+    .option('--hidden <actions>', 'actions that may occur without being logged, such as drop,restart, or * (repeatable)', collect)
+    .optionsGroup('Limits (reaching one makes the verdict inconclusive):')
+    .option('--max-hidden <n>', 'maximum number of consecutive hidden actions', whole(0))
+    .option('--max-states <n>', 'maximum number of pairs of an event and a state', whole(1))
+    .option('--time <duration>', 'maximum running time, such as 30s, 5m or 2h', duration)
+    .option('--memory <size>', 'maximum memory of the process, such as 500m or 4g', size)
+    .optionsGroup('Output:')
+    .option('--json', 'print the result as a single JSON document')
+    .option('--out <file>', 'save the path that explains the log, or its longest possible part, for show')
+    .addHelpText('after', help)
+    .action(async (file: string, flags: Flags) => end(await runValidate(file, flags, io)))
+}
+
+const help = `
+Examples:
+  counterpoint validate log.jsonl --model two-phase-commit --set resourceManagers=3
+  counterpoint validate log.jsonl --model ./my-model.ts --hidden receive,drop --out trace.json
+
+Exit status: 0 explained, 1 impossible, 2 bad usage or input, 3 inconclusive, 130 interrupted.`
+
+async function runValidate(file: string, flags: Flags, given: Io): Promise<number> {
+  const writes: readonly OutputFile[] = [['--out', flags.out]]
+  const io = besideFiles(given, writes, flags.json)
+  const { header, events } = readLog(readText(file, io.cwd, 'the path of a log'), file)
+  const loaded = await modelOf(file, header, flags, io.cwd)
+  requireOutputs(
+    writes,
+    [
+      ['log', file],
+      ['model', loaded.file],
+    ],
+    io.cwd,
+  )
+  const json = flags.json === true
+  const progress = progressBeside(json, io, 'dfs')
+  const interruption = interruptible(io, progress)
+  let validation: Validation
+  try {
+    const run = validating(loaded.model, events, { ...optionsOf(header, flags, file), signal: interruption.signal })
+    validation = await inSlices(run, ({ explained, pairs, seconds }) => {
+      progress.say(`${counted(explained)} of ${counted(events.length)} events explained, ${counted(pairs)} pairs, ${elapsed(seconds)}`)
+      return undefined
+    })
+  } finally {
+    progress.clear()
+    interruption.end()
+  }
+  const replaced = findIneffectiveOptions({ kind: 'assignments', flag: '--set', values: flags.set ?? [] })
+  const warnings = [...validation.warnings, ...replaced]
+  if (flags.out !== undefined) saveTrace(validation.trace, flags.out, io, loaded)
+  if (json) io.stdout.write(`${JSON.stringify({ file, ...validation, warnings }, null, 2)}\n`)
+  else {
+    const printing = { where: file, ...printingTo(io) }
+    const see = flags.out === undefined || flags.out === '-' ? '' : `\ndraw the path: counterpoint show ${quoted(flags.out)}\n`
+    io.stdout.write(`${showValidation(validation, printing)}${warningsText(warnings, printing)}${see}`)
+  }
+  return validation.limit === 'interrupted' ? exitStatus.interrupted : statuses[validation.verdict]
+}
+
+const statuses: Readonly<Record<Validation['verdict'], number>> = {
+  explained: exitStatus.holds,
+  impossible: exitStatus.violated,
+  inconclusive: exitStatus.inconclusive,
+}
+
+/** Flags go before what the header says. */
+function optionsOf(header: LogHeader, flags: Flags, where: string): ValidateOptions {
+  const maxHidden = flags.maxHidden ?? header.maxHidden
+  return {
+    where,
+    constants: { ...header.constants, ...assigned(flags.set ?? []) },
+    bugs: [...new Set(flags.bug ?? header.bugs ?? [])],
+    hidden: flags.hidden?.flatMap((names) => names.split(',').map((name) => name.trim())) ?? header.hidden ?? [],
+    ...(maxHidden !== undefined && { maxHidden }),
+    ...(flags.maxStates !== undefined && { maxStates: flags.maxStates }),
+    ...(flags.time !== undefined && { timeMs: flags.time }),
+    ...(flags.memory !== undefined && { memoryBytes: flags.memory }),
+  }
+}
+
+/** A header names a model's file from where the log lies. */
+async function modelOf(file: string, header: LogHeader, flags: Flags, cwd: string): Promise<LoadedModel> {
+  if (flags.model !== undefined) return loadModel(flags.model, cwd)
+  const { model } = header
+  if (model === undefined) throw new UserError('bad-option', `${file}: no header names a model; name it with --model`)
+  return loadModel(looksLikeFile(model) ? fileNamedIn(file, model, cwd) : model, cwd)
+}

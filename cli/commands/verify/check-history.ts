@@ -1,0 +1,172 @@
+/** Chooses how a history is checked: by what the options name, and else by what is in its files. */
+import { pick } from '../../../core/collections.ts'
+import { UserError } from '../../../core/errors.ts'
+import type { LevelName, Spec, WorkloadName } from '../../../properties/index.ts'
+import { isolationLevels } from '../../../properties/isolation/lattice.ts'
+import { workloads } from '../../../properties/isolation/workloads/index.ts'
+import { levelNames } from '../../../properties/levels/names.ts'
+import { nanosecondsIn } from '../../../histories/formats/time-unit.ts'
+import { describeUnusedOptions } from '../../../histories/reading/history-files.ts'
+import { historyKind } from '../../../histories/reading/history-kind.ts'
+import type { AnyVerdict, TransactionModel, VerifyFileOptions, VerifyTransactionsOptions } from '../../../api/traces.ts'
+import { loadSpec } from './load-spec.ts'
+import { defaultTime, flagOf, type VerifyFlags } from './options.ts'
+
+export const workloadNames = Object.keys(workloads) as WorkloadName[]
+
+/** What transactions are of, where their reads show the order of the writes, and where they do not. */
+export const transactionModels: readonly TransactionModel[] = ['list-append', 'rw-register']
+
+export interface HistorySource extends Required<Pick<VerifyTransactionsOptions, 'file' | 'merge' | 'onProgress' | 'onStage'>> {
+  /** Where the first of its files is. */
+  readonly path: string
+}
+
+/** The specification that the options name, if they name one. */
+export async function specOf(flags: VerifyFlags, cwd: string): Promise<Spec | undefined> {
+  const { model } = flags
+  return model === undefined || isOfTransactions(model) || isOfWorkload(flags) ? undefined : loadSpec(model, cwd)
+}
+
+export async function checkHistory(source: HistorySource, flags: VerifyFlags, spec: Spec | undefined): Promise<AnyVerdict> {
+  const found = await (isOfWorkload(flags)
+    ? checkInvariant(source, flags)
+    : hasTransactions(source, flags)
+      ? checkTransactions(source, flags)
+      : checkOperations(source, flags, spec))
+  return { ...found, warnings: [...found.warnings, ...describeUnusedFlags(source, flags, found)] }
+}
+
+/** Warnings about flags that are accepted but do not apply to this kind of history or level. The readers report their own. */
+function describeUnusedFlags({ merge }: HistorySource, flags: VerifyFlags, found: AnyVerdict): string[] {
+  const kind = 'kind' in found ? found.kind : 'operations'
+  const { level = 'linearizable' } = flags
+  const searches = kind === 'operations' && (level === 'linearizable' || level === 'all')
+  const onlyOperations = 'it applies only to histories of single operations'
+  return describeUnusedOptions([
+    ['--merge', flags.merge === true && merge.length === 0, 'there is only one file'],
+    ['--algorithm', flags.algorithm === 'general' && !searches, 'it applies only to linearizability'],
+    ['--time', flags.time !== defaultTime && kind === 'workload', 'the check of an invariant has no time limit'],
+    ...(['k', 'delta', 'quiet'] as const).map(
+      (name) => [flagOf(name), flags[name] !== undefined && kind !== 'operations', onlyOperations] as const,
+    ),
+  ])
+}
+
+/** These have no other level; of the others there are specifications too. */
+const onlyInvariant: readonly (string | undefined)[] = ['long-fork', 'kafka'] satisfies WorkloadName[]
+
+function isOfWorkload({ model, level }: VerifyFlags): boolean {
+  return level === 'invariant' || onlyInvariant.includes(model)
+}
+
+function isOfTransactions(model: string): model is TransactionModel {
+  return transactionModels.some((one) => one === model)
+}
+
+function hasTransactions({ path, file, merge }: HistorySource, { model, level, format, renumber }: VerifyFlags): boolean {
+  if (model !== undefined) return isOfTransactions(model)
+  const [ofTransactions, ofOperations] = [isolationLevels, levelNames].map((levels) => levels.some((one) => one === level))
+  // There is a causal consistency of both.
+  if (ofTransactions !== ofOperations) return ofTransactions === true
+  return [{ path, file }, ...merge].some(
+    (part) => historyKind(part.path, { file: part.file, ...(format && { format }), ...(renumber && { renumber }) }) === 'transactions',
+  )
+}
+
+async function checkOperations(
+  { path, file, merge, onProgress }: HistorySource,
+  flags: VerifyFlags,
+  spec: Spec | undefined,
+): Promise<AnyVerdict> {
+  const levels = levelsNamed(levelNames, flags.level ?? 'linearizable')
+  if (levels.length === 0)
+    throw new UserError(
+      'bad-option',
+      `--level ${flags.level}: only for transactions (--model ${transactionModels.join(' or ')}), not for ${spec?.name}`,
+    )
+  refuse(flags, ['versions', 'anomalies', 'graph'], 'histories of transactions')
+  refuse(flags, ['negativeBalances'], '--level invariant')
+  const { delta, quiet } = flags
+  const { verifyFile } = await import('../../../histories/verdicts/verify-file.ts')
+  return verifyFile(path, {
+    ...pick(flags, ['format', 'ties', 'timeUnit', 'independent', 'renumber', 'stream', 'algorithm', 'initial', 'k']),
+    ...(delta && { deltaNs: delta * nanosecondsIn.ms }),
+    ...(quiet && { quietNs: quiet * nanosecondsIn.ms }),
+    ...(spec && { spec }),
+    reading: pick(flags, ['fail', 'nil', 'neverWritten']),
+    limits: limitsOf(flags),
+    levels,
+    file,
+    merge,
+    onProgress,
+  })
+}
+
+async function checkTransactions({ path, ...source }: HistorySource, flags: VerifyFlags): Promise<AnyVerdict> {
+  const levels = levelsNamed(isolationLevels, flags.level ?? 'serializable')
+  if (levels.length === 0)
+    throw new UserError(
+      'bad-option',
+      `--level ${flags.level}: not for transactions; choose one of their isolation levels (see counterpoint verify --help)`,
+    )
+  refuse(flags, ['fail', 'nil', 'timeUnit', 'independent', 'stream'], 'histories of single operations')
+  refuse(flags, ['negativeBalances'], '--level invariant')
+  const model = transactionModels.find((one) => one === flags.model)
+  const { verifyTransactionsFile } = await import('../../../histories/verdicts/verify-transactions.ts')
+  return verifyTransactionsFile(path, {
+    ...pick(flags, ['format', 'ties', 'initial', 'renumber', 'versions', 'neverWritten', 'anomalies']),
+    ...(model && { model }),
+    limits: limitsOf(flags),
+    levels,
+    ...source,
+  })
+}
+
+async function checkInvariant({ path, file, merge, onProgress }: HistorySource, flags: VerifyFlags): Promise<AnyVerdict> {
+  const { level = 'invariant' } = flags
+  const model = workloadNames.find((name) => name === flags.model)
+  if (flags.model !== undefined && model === undefined)
+    throw new UserError('bad-option', `--level invariant: only for --model ${workloadNames.join(', ')}, not for ${flags.model}`)
+  if (level !== 'invariant' && level !== 'all')
+    throw new UserError(
+      'bad-option',
+      `--level ${level}: ${model} has only --level invariant${model === 'long-fork' ? '; for isolation levels, use --model rw-register' : ''}`,
+    )
+  refuse(flags, ['fail', 'nil', 'neverWritten', 'timeUnit', 'versions', 'stream', 'memory', 'anomalies', 'graph'], 'other levels')
+  const options = pick(flags, ['format', 'ties', 'independent', 'initial', 'renumber', 'negativeBalances'])
+  const { verifyWorkloadFile } = await import('../../../histories/verdicts/verify-workload.ts')
+  return verifyWorkloadFile(path, { ...options, ...(model && { model }), file, merge, onProgress })
+}
+
+function levelsNamed<Level extends string>(levels: readonly Level[], name: string): readonly Level[] {
+  return name === 'all' ? levels : levels.filter((level) => level === name)
+}
+
+function limitsOf({ time, memory }: VerifyFlags): NonNullable<VerifyFileOptions['limits']> {
+  return { seconds: time / 1000, ...(memory && { megabytes: memory / 2 ** 20 }) }
+}
+
+/** What the history does not take would be ignored without a word. */
+function refuse(flags: VerifyFlags, names: readonly (keyof VerifyFlags)[], what: string): void {
+  const given = names.find((name) => flags[name] !== undefined)
+  if (given !== undefined) throw new UserError('bad-option', `${flagOf(given)}: only for ${what}; remove it`)
+}
+
+/** The levels that an option is for. */
+const usedBy = {
+  k: ['k-atomic', 'bounded-staleness'],
+  delta: ['bounded-staleness'],
+  quiet: ['eventual'],
+} as const satisfies Partial<Record<keyof VerifyFlags, readonly LevelName[]>>
+
+/** @throws UserError `bad-option` for one that is for other levels */
+export function requireUse(flags: VerifyFlags): void {
+  const { level = 'linearizable' } = flags
+  for (const [name, levels] of Object.entries(usedBy) as [keyof typeof usedBy, readonly string[]][])
+    if (flags[name] !== undefined && level !== 'all' && !levels.includes(level))
+      throw new UserError(
+        'bad-option',
+        `--${name}: only for --level ${levels.join(' or ')}, not for ${level}; remove --${name}, or change the level`,
+      )
+}

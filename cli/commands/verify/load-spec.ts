@@ -1,0 +1,18 @@
+/** Finds the specification that a command names: one of this package's, or the default export of a user's file. */
+import { UserError } from '../../../core/errors.ts'
+import { suggest } from '../../../core/names.ts'
+import type { Spec } from '../../../properties/index.ts'
+import { isSpec } from '../../../properties/spec.ts'
+import { specs } from '../../../properties/specs/index.ts'
+import { type ExportKind, loadDefault, looksLikeFile } from '../../loading/load-model.ts'
+
+const specKind: ExportKind<Spec> = { is: isSpec, noun: 'specification', made: 'defineSpec' }
+
+/** @throws UserError with one line that says what is wrong and where */
+export async function loadSpec(name: string, cwd: string): Promise<Spec> {
+  if (looksLikeFile(name)) return loadDefault(name, cwd, specKind)
+  const spec = specs.get(name)
+  if (spec !== undefined) return spec
+  const choice = suggest(name, [...specs.keys()])
+  throw new UserError('bad-option', `--model: unknown specification "${name}"${choice} (for a file, give its path: ./${name}.ts)`)
+}

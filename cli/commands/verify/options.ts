@@ -1,0 +1,72 @@
+/** What the options of `verify` say, and how their values are read. */
+import { InvalidArgumentError } from 'commander'
+import { suggest } from '../../../core/names.ts'
+import { keyOf } from '../../../core/value.ts'
+import type { FailReading, IsolationLevel, LevelName, Reading, Value } from '../../../properties/index.ts'
+import { isolationLevelOf, isolationLevels } from '../../../properties/isolation/lattice.ts'
+import { levelNames } from '../../../properties/levels/names.ts'
+import type { VerifyFileOptions, VerifyTransactionsOptions, VerifyWorkloadOptions } from '../../../api/traces.ts'
+
+/** Durations are in milliseconds, sizes in bytes. */
+export interface VerifyFlags
+  extends Reading,
+    Pick<VerifyFileOptions, 'format' | 'ties' | 'timeUnit' | 'independent' | 'renumber' | 'stream' | 'k'>,
+    Pick<VerifyTransactionsOptions, 'versions' | 'anomalies'>,
+    Pick<VerifyWorkloadOptions, 'negativeBalances'> {
+  readonly model?: string
+  /** A level of single operations or of transactions, or that of workloads, which have an invariant instead. */
+  readonly level?: LevelName | IsolationLevel | 'invariant' | 'all'
+  readonly merge?: true
+  readonly delta?: number
+  readonly quiet?: number
+  readonly algorithm: 'auto' | 'general'
+  readonly time: number
+  readonly memory?: number
+  readonly json?: boolean
+  readonly out?: string
+  readonly graph?: string
+  readonly html?: string
+  readonly queue?: string
+}
+
+/** Where no limit of time was given. */
+export const defaultTime = 60_000
+
+/** The option of a flag: `--never-written` of `neverWritten`. */
+export function flagOf(name: keyof VerifyFlags): string {
+  return `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`
+}
+
+export function levelNamed(name: string): VerifyFlags['level'] {
+  const level = name === 'all' || name === 'invariant' ? name : (levelNames.find((one) => one === name) ?? isolationLevelOf(name))
+  if (level !== null) return level
+  throw new InvalidArgumentError(`Unknown level "${name}"${suggest(name, [...levelNames, 'invariant', 'all', ...isolationLevels])}`)
+}
+
+export function graphFile(path: string): string {
+  if (/\.(dot|gv|mmd)$/.test(path)) return path
+  throw new InvalidArgumentError('Expected a file name that ends in .dot or .gv (Graphviz) or .mmd (Mermaid).')
+}
+
+export function json(text: string): Value {
+  try {
+    const value = JSON.parse(text) as Value
+    // Not finite: 1e999.
+    keyOf(value)
+    return value
+  } catch {
+    throw new InvalidArgumentError(`Expected JSON, such as 0, null, "text" or {"x": 0}.`)
+  }
+}
+
+export function failReading(text: string, previous: Reading['fail']): Reading['fail'] {
+  const [, f, meaning] = /^(?:([^=]+)=)?(did-not-happen|observed)$/.exec(text) ?? []
+  if (meaning === undefined)
+    throw new InvalidArgumentError('Expected did-not-happen, observed, or a meaning of one operation, such as cas=observed.')
+  if (previous !== undefined && (f === undefined || typeof previous === 'string'))
+    throw new InvalidArgumentError(
+      'A meaning for all operations cannot be combined with others; name each operation, as in cas=observed, or none.',
+    )
+  if (f === undefined) return meaning as FailReading
+  return { ...(typeof previous === 'object' ? previous : {}), [f]: meaning as FailReading }
+}

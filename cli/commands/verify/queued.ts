@@ -1,0 +1,152 @@
+/** `counterpoint verify --queue`: workers judge the histories, and the summary is that of one machine. */
+import { resolve } from 'node:path'
+import { gzipSync } from 'node:zlib'
+import { UserError } from '../../../core/errors.ts'
+import { HistoryError, isHistoryError } from '../../../core/history-error.ts'
+import { plural } from '../../../core/text/quantities.ts'
+import { visible } from '../../../core/text/text.ts'
+import type { Spec } from '../../../properties/index.ts'
+import { fileChunks } from '../../../histories/reading/file-chunks.ts'
+import { inputPath } from '../../output/files.ts'
+import { interruptible } from '../../interrupt.ts'
+import { exitStatus, type Io, type Printing } from '../../io.ts'
+import { looksLikeFile } from '../../loading/load-model.ts'
+import { partsOf } from '../../loading/own-modules.ts'
+import { packageBuild } from '../../package.ts'
+import { progressBeside } from '../../output/progress.ts'
+import { commandText } from '../../output/reproduce.ts'
+import { openQueue, QueueOutageError } from '../../jobs/connection.ts'
+import type { Topic } from '../../jobs/queue.ts'
+import { takeSnapshot } from '../../jobs/snapshot.ts'
+import { type Submission, submit } from '../../jobs/submit.ts'
+import type { AskedOfHistory, HistoryOutcome, JudgedHistory } from './remote-job.ts'
+import { loadSpec } from './load-spec.ts'
+import type { VerifyFlags } from './options.ts'
+import { reportDocument, reportFiles, statusOf } from './report.ts'
+import { fileLine } from './verdicts.ts'
+
+/** A history with its content. */
+export interface HistoryJob {
+  readonly parts: readonly PackedFile[]
+  readonly flags: AskedOfHistory
+  readonly printing: Printing | null
+}
+
+interface PackedFile {
+  /** What the user calls it. */
+  readonly file: string
+  /** By gzip, in base64. */
+  readonly content: string
+}
+
+/** As much of a history travels, unpacked. */
+const megabytesMax = 32
+
+/** @param spec the user's specification, with whose module a worker must have been started; `null` for the bundled ones */
+export function historyTopic(spec: Spec | null): Topic {
+  return { name: `counterpoint.histories${spec === null ? '' : `-${encodeURIComponent(spec.name)}`}`, noun: 'specification' }
+}
+
+export async function verifyQueued(
+  histories: readonly (readonly string[])[],
+  flags: VerifyFlags & { readonly queue: string },
+  printing: Printing,
+  io: Io,
+): Promise<number> {
+  const { queue, json = false, out: _, graph: __, html: ___, ...asked } = flags
+  const { model = '', ...withoutModel } = asked
+  const spec = looksLikeFile(model) ? await loadSpec(model, io.cwd) : null
+  const snapshot = takeSnapshot(spec === null ? [] : partsOf(resolve(io.cwd, model)))
+  const connection = await openQueue(queue, io)
+  const isOne = histories.length === 1
+  const job = { flags: spec === null ? asked : withoutModel, printing: isOne ? printing : null }
+
+  const judged: JudgedHistory[] = []
+  const errors: string[] = []
+  const progress = progressBeside(json, io)
+  const tell = (outcome: HistoryOutcome, files: readonly string[]): void => {
+    if ('refused' in outcome) throw new UserError('bad-option', outcome.refused)
+    if ('unread' in outcome) {
+      errors.push(outcome.unread)
+      io.stderr.write(`error: ${visible(outcome.unread)}\n`)
+      return
+    }
+    const one = 'failed' in outcome ? notJudged(files.join(' + '), outcome.failed) : outcome
+    judged.push(one)
+    if (!json && !isOne) io.stdout.write(fileLine(one.summary, printing, io.stdout.isTTY))
+  }
+  // In the order in which they were named, as on one machine.
+  const outcomes: HistoryOutcome[] = []
+  let [settled, told] = [0, 0]
+  const settle = (index: number, outcome: HistoryOutcome): void => {
+    outcomes[index] = outcome
+    progress.clear()
+    for (let next = outcomes[told]; next !== undefined; next = outcomes[++told]) tell(next, histories[told] ?? [])
+    progress.say(`${++settled} of ${plural(histories.length, 'history', 'histories')} judged`)
+  }
+
+  const given: number[] = []
+  function* jobs(): Generator<HistoryJob> {
+    for (const [index, files] of histories.entries())
+      try {
+        const parts = files.map((file) => packed(file, io.cwd))
+        given.push(index)
+        yield { ...job, parts }
+      } catch (error) {
+        if (!isHistoryError(error)) throw error
+        settle(index, { unread: error.message })
+      }
+  }
+  const interruption = interruptible(io, progress)
+  let outage: QueueOutageError | null = null
+  try {
+    const submission: Submission<HistoryOutcome> = {
+      topic: historyTopic(spec),
+      build: packageBuild(),
+      snapshot,
+      payloads: jobs(),
+      signal: interruption.signal,
+      done: (i, outcome) => settle(given[i] as number, outcome),
+      noWorkerHint: `no worker takes these histories yet; start one: ${commandText('worker', [spec === null ? '--histories' : model], [])} --queue <url>`,
+    }
+    await submit(connection, submission, io)
+  } catch (error) {
+    if (!(error instanceof QueueOutageError) || settled === 0) throw error
+    outage = error
+    for (const index of histories.keys()) if (outcomes[index] === undefined) settle(index, { failed: error.message })
+  } finally {
+    connection.close()
+    progress.clear()
+    interruption.end()
+  }
+  if (interruption.signal.aborted) return exitStatus.interrupted
+  const [only] = judged
+  if (!isOne) reportFiles(judged, errors, flags, printing, io)
+  else if (only !== undefined) reportDocument(only.document, () => only.text ?? fileLine(only.summary, printing, false), flags, io)
+  const status = statusOf(
+    judged.map(({ summary }) => summary),
+    errors,
+  )
+  if (outage !== null && status !== exitStatus.violated) throw outage
+  return status
+}
+
+/** What no worker could judge. */
+function notJudged(file: string, why: string): JudgedHistory {
+  const judged = { level: 'consistency', verdict: 'unknown' } as const
+  const summary = { file, verdict: judged.verdict, judged, extent: 'not judged', seconds: 0, allSeconds: 0, skippedLines: 0, why }
+  return { summary, document: { file, verdict: judged.verdict, warnings: [], failed: why }, text: null }
+}
+
+/** @throws HistoryError for a file that cannot be read, or is too large to travel */
+function packed(file: string, cwd: string): PackedFile {
+  const chunks: Uint8Array[] = []
+  let bytes = 0
+  for (const chunk of fileChunks(inputPath(file, cwd), file)) {
+    chunks.push(chunk)
+    bytes += chunk.length
+    if (bytes > megabytesMax * 2 ** 20)
+      throw new HistoryError('option', `${file}: larger than ${megabytesMax} MB, which a queue does not take; check it without --queue`)
+  }
+  return { file, content: gzipSync(Buffer.concat(chunks)).toString('base64') }
+}

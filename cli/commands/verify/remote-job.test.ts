@@ -1,0 +1,10 @@
+import { expect, it } from 'vitest'
+import { flagsIn } from './remote-job.ts'
+
+it('a worker judges only by what it knows, and loads no file that it is told of', () => {
+  const flags = { model: 'register', fail: { cas: 'observed' }, initial: { x: [1, null] }, algorithm: 'auto', time: 60_000 }
+  expect(flagsIn(flags)).toEqual(flags)
+  const refusal = 'a worker does not know what is asked of it: '
+  expect(() => flagsIn({ ...flags, model: './spec.ts' })).toThrow(`${refusal}only the command line of a worker names files`)
+  expect(() => flagsIn({ ...flags, html: 'report.html' })).toThrow(`${refusal}Unrecognized key: "html"`)
+})

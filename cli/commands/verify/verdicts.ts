@@ -1,0 +1,210 @@
+/** What `verify` prints: one file in full, several levels as a table, several files as a line each. */
+import { counted, plural } from '../../../core/text/quantities.ts'
+import { clip, printed, type StyledText, span, visible, wrap } from '../../../core/text/text.ts'
+import { showValue } from '../../../core/value.ts'
+import type { HistoryJudgement, OracleVerdict, Reading } from '../../../properties/index.ts'
+import { verdictText as verdictOf } from '../../../histories/drawing/picture-verdict.ts'
+import { showJudgement } from '../../../histories/drawing/show-history.ts'
+import { isolationReason, showAnomalies, showIsolation } from '../../../histories/drawing/show-isolation.ts'
+import { showWorkload, workloadLevel } from '../../../histories/drawing/show-workload.ts'
+import { levelVerdicts } from '../../../histories/verdicts/any-verdict.ts'
+import { worstVerdict } from '../../../histories/verdicts/verdict-document.ts'
+import type { AnyVerdict, FileVerdict, TransactionsVerdict, WorkloadVerdict } from '../../../api/traces.ts'
+import type { Printing } from '../../io.ts'
+import { elapsed } from '../../quantities.ts'
+
+/** One file, in full. */
+export function anyText(
+  found: AnyVerdict,
+  printing: Printing,
+  { hint, anomalies }: { readonly hint: string; readonly anomalies: boolean },
+): string {
+  if ('kind' in found) return found.kind === 'workload' ? workloadText(found, printing) : transactionsText(found, printing, hint, anomalies)
+  return found.judgements.length === 1 ? verdictText(found, printing, hint) : levelsText(found, printing)
+}
+
+function transactionsText(found: TransactionsVerdict, { width, colour }: Printing, hint: string, anomalies: boolean): string {
+  const { file, model, judgement, reading } = found
+  const options = { file, model, width, colours: colour, hint }
+  const choices = [
+    `--never-written ${reading.neverWritten}`,
+    ...(reading.versions === undefined ? [] : [`--versions ${reading.versions}`]),
+    ...initialText(reading),
+  ]
+  const read = readLines(found, found.events, choices, width)
+  return `${showIsolation(judgement, options)}${anomalies ? showAnomalies(judgement, options) : ''}${printed(read, colour)}`
+}
+
+function workloadText(found: WorkloadVerdict, { width, colour }: Printing): string {
+  const { file, history, independent, options } = found
+  const choices = [
+    ...(independent ? ['split by key'] : []),
+    ...initialText(options),
+    ...(options.negativeBalances ? ['--negative-balances'] : []),
+  ]
+  return `${showWorkload(found, { file, width, colours: colour })}${printed(readLines(found, history.length, choices, width), colour)}`
+}
+
+/** A file judged at one level. */
+export function verdictText(found: FileVerdict, { width, colour }: Printing, hint: string): string {
+  const [judgement] = found.judgements
+  if (judgement === undefined) return ''
+  const { file, operations } = found
+  const shown = showJudgement(judgement, { file, width, colours: colour, hint, ...(operations && { operations }) })
+  return `${shown}${printed(readLines(found, found.events, choicesOf(found), width), colour)}`
+}
+
+/** A file judged at several levels. */
+export function levelsText(found: FileVerdict, { width, colour }: Printing): string {
+  const { judgements, file, model } = found
+  const nameWidth = Math.max(...judgements.map(({ level }) => level.length))
+  const title = wrap([span(visible(file), 'bold'), span(` · ${model} · ${plural(judgements[0]?.operations ?? 0, 'operation')}`)], { width })
+  const table = judgements.flatMap((judgement): StyledText[] => {
+    const { sign, style } = verdictOf(judgement)
+    const { decision } = judgement
+    const why =
+      decision.verdict === 'violated'
+        ? decision.sentence
+        : decision.verdict === 'inapplicable'
+          ? `not applicable: ${decision.reason}`
+          : decision.verdict === 'unknown'
+            ? `unknown: ${decision.reached}`
+            : (decision.note ?? 'holds')
+    const text = [span(`${sign} ${judgement.level.padEnd(nameWidth)}  `, style), span(visible(why))]
+    return wrap(text, { width, indent: nameWidth + 4 })
+  })
+  return printed([...title, [], ...table, ...readLines(found, found.events, choicesOf(found), width)], colour)
+}
+
+/** What the summary of several files says of one: plain data, as another machine may have judged it. */
+export interface FileSummary {
+  readonly file: string
+  readonly verdict: OracleVerdict
+  /** The level that the line is about. */
+  readonly judged: Parameters<typeof verdictOf>[0]
+  readonly extent: string
+  /** For that level, and for all. */
+  readonly seconds: number
+  readonly allSeconds: number
+  /** Of the file, which hold no event. */
+  readonly skippedLines: number
+  readonly why: string
+  /** Absent if the file was not checked. */
+  readonly warnings?: readonly string[]
+}
+
+export function summaryOf(found: AnyVerdict): FileSummary {
+  const [{ level, verdict }, extent, seconds, why = ''] = inShort(found)
+  return {
+    file: found.file,
+    verdict: worstVerdict(levelVerdicts(found)),
+    judged: { level, verdict },
+    extent,
+    seconds,
+    allSeconds: secondsOf(found),
+    skippedLines: found.setAside?.lines ?? 0,
+    why,
+    warnings: found.warnings,
+  }
+}
+
+/** The line for one of several files, clipped to the width of a terminal, followed by its warnings. */
+export function fileLine(summary: FileSummary, { width, colour }: Printing, isTerminal: boolean): string {
+  const { file, judged, extent, seconds, skippedLines, why, warnings = [] } = summary
+  const { sign, text: verdict, style } = verdictOf(judged)
+  const aside = skippedLines > 0 ? `, ${plural(skippedLines, 'line')} skipped` : ''
+  const text = ` ${visible(file)}: ${verdict}, ${extent}${aside}, ${elapsed(seconds)}${why === '' ? '' : `: ${visible(why)}`}`
+  const line = [span(sign, style), span(isTerminal ? clip(text, width - 1) : text)]
+  return printed([line, ...warnings.map((warning) => [span(`  warning: ${visible(warning)}`, 'yellow')])], colour)
+}
+
+type InShort = readonly [judged: Parameters<typeof verdictOf>[0], extent: string, seconds: number, why?: string | undefined]
+
+function inShort(found: AnyVerdict): InShort {
+  if (!('kind' in found)) {
+    const worst = worstIn(found.judgements)
+    const { decision, operations, seconds } = worst
+    return [worst, plural(operations, 'operation'), seconds, decision.verdict === 'violated' ? decision.sentence : '']
+  }
+  if (found.kind === 'workload') {
+    const { verdict, operations, note, findings } = found.decision
+    const why = verdict === 'unknown' ? note : findings[0]?.sentence
+    return [{ level: workloadLevel(found.model), verdict }, plural(operations, 'operation'), found.seconds, why]
+  }
+  const { levels, transactions, seconds } = found.judgement
+  const count = Object.values(transactions).reduce((sum, some) => sum + some, 0)
+  const reason = isolationReason(found.judgement)
+  return [worstIn(levels), plural(count, 'transaction'), seconds, reason.endsWith(' is violated') ? '' : reason]
+}
+
+/** Where no level applies, the first. */
+function worstIn<T extends Pick<HistoryJudgement, 'verdict'>>(judged: readonly T[]): T {
+  const worst = worstVerdict(judged.map(({ verdict }) => verdict))
+  return (judged.find(({ verdict }) => verdict === worst) ?? judged[0]) as T
+}
+
+/** The summary of several files. */
+export function filesText(summaries: readonly FileSummary[], unread: number, { colour }: Printing): string {
+  const count = (verdict: string): number => summaries.filter((one) => one.verdict === verdict).length
+  const seconds = summaries.reduce((sum, { allSeconds }) => sum + allSeconds, 0)
+  const parts = [
+    `${counted(count('holds'))} hold`,
+    `${counted(count('violated'))} violated`,
+    `${counted(count('unknown'))} unknown`,
+    ...(unread === 0 ? [] : [`${counted(unread)} could not be read`]),
+  ]
+  return printed([[], [span(`${plural(summaries.length + unread, 'file')}: ${parts.join(', ')} (checked in ${elapsed(seconds)})`)]], colour)
+}
+
+function secondsOf(found: AnyVerdict): number {
+  if ('kind' in found) return found.kind === 'workload' ? found.seconds : found.judgement.seconds
+  return found.judgements.reduce((sum, { seconds }) => sum + seconds, 0)
+}
+
+/** How what the history left open was read: each choice can flip a verdict. */
+function choicesOf(found: FileVerdict): string[] {
+  const { reading, ties, independent, timeUnit = 'ns', isSorted, isOneClient } = found
+  const { failedOperations = 0, unknownReads = 0, unwrittenReads = 0 } = found
+  const { fail } = reading
+  const failures = typeof fail === 'object' ? Object.entries(fail).map(([f, meaning]) => `${f}=${meaning}`) : fail
+  return [
+    ...(failedOperations === 0 ? [] : [`${plural(failedOperations, 'failed operation')} ignored`]),
+    ...(unknownReads === 0 ? [] : [`${plural(unknownReads, 'read')} of nil ignored`]),
+    ...(unwrittenReads === 0 ? [] : [`${plural(unwrittenReads, 'read')} of unwritten values ignored`]),
+    ...(isSorted ? ['sorted by time'] : []),
+    ...(isOneClient ? ['no process names, so one client'] : []),
+    ...(timeUnit === 'ns' ? [] : [`--time-unit ${timeUnit}`]),
+    ...(independent ? ['split by key'] : []),
+    ...(failures === undefined ? [] : [`--fail ${[failures].flat().join(' ')}`]),
+    ...(reading.nil === undefined ? [] : [`--nil ${reading.nil}`]),
+    ...(reading.neverWritten === undefined ? [] : [`--never-written ${reading.neverWritten}`]),
+    ...initialText(reading),
+    ...(ties === null ? [] : [`--ties ${ties}`]),
+  ]
+}
+
+function initialText({ initial }: Pick<Reading, 'initial'>): string[] {
+  return initial === undefined ? [] : [`--initial ${visible(showValue(initial))}`]
+}
+
+/** What was read of a file, and how. */
+function readLines(found: AnyVerdict, events: number, choices: readonly string[], width: number): StyledText[] {
+  const { annotations, setAside, mended, warnings } = found
+  const { renumbered = 0, calls = 0, areOfOneClient } = mended ?? {}
+  const parts = [
+    plural(events - calls, 'event'),
+    ...(calls === 0 ? [] : [areOfOneClient ? 'completions alone without processes (sessions assume one client)' : 'completions alone']),
+    ...(renumbered === 0 ? [] : [`${plural(renumbered, 'process', 'processes')} renumbered`]),
+    ...(annotations === 0 ? [] : [`${plural(annotations, 'annotation')} ignored`]),
+    ...choices,
+  ]
+  const read = [
+    ...warnings.flatMap((warning) => wrap([span(`warning: ${visible(warning)}`, 'yellow')], { width, indent: 2 })),
+    ...wrap([span(`read: ${parts.join(', ')}`, 'dim')], { width, indent: 2 }),
+  ]
+  if (!setAside) return [[], ...read]
+  const { file, line, text } = setAside.first
+  const place = file === undefined ? `line ${line}` : visible(`${file}:${line}`)
+  const aside = `${plural(setAside.lines, 'line')} skipped, the first at ${place}: ${visible(text.replaceAll('\t', ' '))}`
+  return [[], ...wrap([span(aside, 'yellow')], { width, indent: 2 }), ...read]
+}

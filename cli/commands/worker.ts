@@ -1,0 +1,149 @@
+/** `counterpoint worker`: runs jobs from a queue, only for the models and specifications that it was started with. */
+import { setMaxListeners } from 'node:events'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { UserError } from '../../core/errors.ts'
+import type { Command } from './command.ts'
+import { fitThreads, usableCores } from '../jobs/cores.ts'
+import { interruptible } from '../interrupt.ts'
+import { exitStatus, type Io } from '../io.ts'
+import { packageBuild } from '../package.ts'
+import { silentProgress } from '../output/progress.ts'
+import { whole } from '../quantities.ts'
+import { type CheckRequest, reproduceCommand } from '../output/reproduce.ts'
+import { requestIn } from '../jobs/job-options.ts'
+import { OutageMonitor, openQueue, tryCleanup } from '../jobs/connection.ts'
+import { Consumer, type JobResult, type JobService } from '../jobs/consumer.ts'
+import { isolatedCapacity, needsIsolation, runIsolated } from '../jobs/isolated-check.ts'
+import { type CheckOutcome, verdictOf } from '../jobs/outcome.ts'
+import type { Failed } from '../jobs/queue.ts'
+import { RunningJobs } from '../jobs/running-jobs.ts'
+import { takeSnapshot } from '../jobs/snapshot.ts'
+import { TaskThread, type WorkerTask } from '../jobs/task-thread.ts'
+import type { WorkerSource } from '../jobs/worker-source.ts'
+import { flagsIn, type HistoryOutcome } from './verify/remote-job.ts'
+import { type HistoryJob, historyTopic } from './verify/queued.ts'
+
+interface Flags {
+  readonly queue: string
+  readonly histories?: boolean
+  readonly workers?: number
+}
+
+export const defineWorker: Command = (command, io, end) => {
+  command
+    .requiredOption('--queue <url>', 'the Redis or Valkey to which `check --queue` and `verify --queue` give their work')
+    .option('--histories', 'also judge the histories of `verify --queue`, by the specifications of this package')
+    .option('--workers <n>', 'number of checks of each model at a time (default: as many as there are cores)', whole(1))
+    .addHelpText(
+      'after',
+      '\nExamples:\n  counterpoint worker raft ./my-model.ts --queue redis://localhost:6379\n  counterpoint worker --histories ./my-spec.ts --queue redis://localhost:6379\n\nRuns until it is interrupted; its checks then go back to the queue.\nThe password can also be given in COUNTERPOINT_QUEUE_PASSWORD.',
+    )
+    .action(async (names: readonly string[], flags: Flags) => end(await work(names, flags, io)))
+}
+
+async function work(names: readonly string[], { queue, histories = false, workers = usableCores() }: Flags, io: Io): Promise<number> {
+  const build = packageBuild()
+  const count = names.length + (histories ? 1 : 0)
+  if (count === 0) throw new UserError('bad-option', 'nothing to check; name a model, or add --histories')
+  const sources: (WorkerSource & { readonly name: string })[] = []
+  for (const name of names) sources.push({ name, ...(await loadInThread(name)) })
+  const slots = Math.max(1, Math.floor(fitThreads(workers * count, io) / count))
+  const services = sources.map(
+    (source): JobService => ({
+      ...source,
+      run: source.topic.noun === 'model' ? checkRunner(source.name, slots * count) : historyRunner(source.name),
+    }),
+  )
+  if (histories) services.push({ name: 'histories', topic: historyTopic(null), snapshot: takeSnapshot([]), run: historyRunner(null) })
+
+  const connection = await openQueue(queue, io)
+  const interruption = interruptible(io, silentProgress(), 'the worker')
+  const interrupted = new Promise((resolve) => interruption.signal.addEventListener('abort', resolve))
+  const stopping = new AbortController()
+  const context = { connection, running: new RunningJobs(), build, slots, signal: stopping.signal, io }
+  // Every job listens to the signal and every consumer to the connection, and Node warns of more than ten listeners.
+  setMaxListeners(0, stopping.signal, connection.redis)
+  const consumers = services.map((service) => new Consumer(service, context))
+  let loops: readonly Promise<void>[] = []
+  const serve = async (monitor: OutageMonitor): Promise<void> => {
+    await Promise.all(consumers.map((consumer) => consumer.announce())).catch((error: unknown) => {
+      throw new UserError('bad-option', `--queue: ${connection.explain(error)}`)
+    })
+    io.stderr.write(`waiting for checks of ${services.map(({ name }) => name).join(', ')} (Ctrl-C to stop)\n`)
+    loops = consumers.map((consumer) => consumer.run(monitor))
+    await Promise.all(loops)
+  }
+  // A worker outlasts any outage.
+  const monitor = new OutageMonitor(connection, Number.POSITIVE_INFINITY, io)
+  try {
+    await Promise.race([serve(monitor), interrupted])
+    return exitStatus.holds
+  } finally {
+    stopping.abort()
+    monitor.stop()
+    await Promise.all(consumers.map((consumer) => consumer.jobsEnded()))
+    await tryCleanup(Promise.allSettled(loops).then(() => Promise.all(consumers.map((consumer) => consumer.leave()))))
+    connection.close()
+    interruption.end()
+  }
+}
+
+/** Loads a source as its jobs do, by itself. In one thread, a module that two models share would add the files of each to the other. */
+async function loadInThread(name: string): Promise<WorkerSource> {
+  const source = (await runInThread<WorkerSource>({ source: name }, new AbortController().signal)) ?? { failed: 'cannot be loaded' }
+  if (!('failed' in source)) return source
+  throw new UserError('bad-file', source.failed.startsWith('ended without') ? `${name}: ${source.failed}` : source.failed)
+}
+
+async function runInThread<Result>(task: WorkerTask, signal: AbortSignal): Promise<Result | Failed | null> {
+  const thread = new TaskThread(signal)
+  return thread.run<Result>(task).finally(() => thread.end())
+}
+
+/** @param totalSlots how many jobs the worker runs at a time, of all kinds */
+function checkRunner(name: string, totalSlots: number): JobService['run'] {
+  return async (payload, edition, signal) => {
+    // The submitter may know the model by another name or path.
+    const request: CheckRequest = { ...requestIn(payload), model: name }
+    const toResult = (outcome: CheckOutcome): JobResult => {
+      const detail = 'result' in outcome ? verdictOf(outcome) : 'refused' in outcome ? outcome.refused : outcome.failed
+      return { outcome, line: `${reproduceCommand(request)}: ${detail}`, hasVerdict: 'result' in outcome }
+    }
+    const outcome = await runInThread<CheckOutcome>({ request, edition }, signal)
+    if (outcome === null || !needsIsolation(outcome)) return outcome && toResult(outcome)
+    const run = (): Promise<JobResult | null> => runIsolated({ request, edition }, signal).then((second) => second && toResult(second))
+    return { ...toResult(outcome), repeat: { run, isExclusive: isolatedCapacity(request) < totalSlots } }
+  }
+}
+
+/** @param specFile the module of the user's specification; `null` for the bundled ones */
+function historyRunner(specFile: string | null): JobService['run'] {
+  return async (payload, edition, signal) => {
+    const job = payload as HistoryJob
+    const flags = { ...flagsIn(job.flags), ...(specFile !== null && { model: specFile }) }
+    const folder = mkdtempSync(join(tmpdir(), 'counterpoint-history-'))
+    try {
+      const parts = job.parts.map(({ file, content }, i) => {
+        const path = join(folder, `${i}`)
+        writeFileSync(path, Buffer.from(content, 'base64'))
+        return { path, file }
+      })
+      const outcome = await runInThread<HistoryOutcome>({ parts, flags, printing: job.printing, edition }, signal)
+      if (outcome === null) return null
+      return {
+        outcome,
+        line: `${parts.map(({ file }) => file).join(' + ')}: ${describeOutcome(outcome)}`,
+        hasVerdict: 'summary' in outcome,
+      }
+    } finally {
+      rmSync(folder, { recursive: true, force: true })
+    }
+  }
+}
+
+function describeOutcome(outcome: HistoryOutcome): string {
+  if ('summary' in outcome) return outcome.summary.verdict
+  return 'unread' in outcome ? outcome.unread : 'refused' in outcome ? outcome.refused : outcome.failed
+}

@@ -1,0 +1,69 @@
+/** How many threads can run at once. */
+import { readFileSync } from 'node:fs'
+import { availableParallelism, loadavg } from 'node:os'
+import { memoryLimit } from '../../checker/strategies/limits.ts'
+import { clamp } from '../../core/collections.ts'
+import { addressSpaceLimit } from './address-space.ts'
+import type { Io } from '../io.ts'
+import { sized } from '../quantities.ts'
+
+/**
+ * The number of cores, reduced to the CPU quota of the process. Node 20 ignores quotas and counts all cores of the host.
+ * @param mount the mount point of the cgroup file system
+ * @param membership the file that lists the cgroups of this process
+ */
+export function usableCores(mount = '/sys/fs/cgroup', membership = '/proc/self/cgroup'): number {
+  const groups = readText(membership)
+  // cgroup v2 has one hierarchy and one file. v1 has a hierarchy per controller, and two files.
+  const quotas = [
+    ...ancestors(/^0::(.*)$/m.exec(groups)?.[1]).map((group) => readText(`${mount}${group}/cpu.max`).split(' ')),
+    ...ancestors(/^\d+:(?:[^:]*,)?cpu(?:,[^:]*)?:(.*)$/m.exec(groups)?.[1]).map((group) =>
+      ['quota', 'period'].map((name) => readText(`${mount}/cpu${group}/cpu.cfs_${name}_us`)),
+    ),
+  ]
+  // An unlimited group has the quota `max` (v2) or -1 (v1).
+  const limits = quotas.map(([quota, period]) => Number(quota) / Number(period)).filter((cores) => cores > 0)
+  return Math.max(1, Math.floor(Math.min(availableParallelism(), ...limits)))
+}
+
+/**
+ * A cgroup and all groups above it, whose quotas also apply. The root is the empty string; in a container it is the container's own group,
+ * even if the membership file gives the path on the host.
+ */
+function ancestors(group = '/'): readonly string[] {
+  const names = group.split('/').filter((name) => name !== '')
+  return ['', ...names.map((_, i) => `/${names.slice(0, i + 1).join('/')}`)]
+}
+
+/** Returns an empty string if the file cannot be read. */
+function readText(file: string): string {
+  try {
+    return readFileSync(file, 'utf8')
+  } catch {
+    return ''
+  }
+}
+
+/** A core that is busy is no help. */
+export function freeCores(): number {
+  return Math.min(usableCores(), Math.max(1, Math.round(availableParallelism() - (loadavg()[0] as number))))
+}
+
+/** How many threads to use by default where each loads the model and has states of its own. A limit on memory was meant for one. */
+export function spareThreads(memoryBytes: number | undefined): number {
+  return memoryBytes === undefined ? clamp(Math.floor(memoryLimit({}) / 2 ** 29), 1, freeCores()) : 1
+}
+
+/**
+ * Reduces a number of additional threads to what fits under `ulimit -v`, possibly to 0, and prints a notice if it does. V8 aborts the process
+ * when it cannot reserve address space for a thread. Call this after loading the model: each thread needs about as much as the process then has.
+ */
+export function fitThreads(wanted: number, io: Io): number {
+  const limit = addressSpaceLimit()
+  if (limit === Number.POSITIVE_INFINITY) return wanted
+  const peakBytes = 1024 * Number(/^VmPeak:\s*(\d+)/m.exec(readText('/proc/self/status'))?.[1] ?? 2 ** 20)
+  const fitting = Math.max(0, Math.floor(limit / (1.2 * peakBytes)) - 1)
+  if (fitting >= wanted) return wanted
+  io.stderr.write(`using fewer threads: the address space limit of ${sized(limit)} (ulimit -v) has room for ${fitting} more\n`)
+  return fitting
+}

@@ -1,0 +1,54 @@
+/** One check of many, with what came of it. */
+import type { CheckResult, Model, Verdict } from '../../checker/index.ts'
+import { isUserError } from '../../core/errors.ts'
+import type { Io } from '../io.ts'
+import { loadModel } from '../loading/load-model.ts'
+import type { CheckRequest } from '../output/reproduce.ts'
+import { search } from '../commands/search.ts'
+import { differences, editionOf } from '../loading/source-digests.ts'
+import type { Failed } from './queue.ts'
+import { digestLateFiles, type WithLateFiles } from './snapshot.ts'
+import type { CheckTask } from './task-thread.ts'
+
+/** A result; or why there is none: the model refuses the constants, or the check did not come to its end. */
+export type CheckOutcome = { readonly result: CheckResult } | { readonly refused: string } | Failed
+
+export interface Checked {
+  readonly request: CheckRequest
+  readonly outcome: CheckOutcome
+}
+
+/** Runs many checks, and tells of each when it is done. */
+export interface Runner {
+  run(requests: readonly CheckRequest[], signal: AbortSignal, done: (index: number, outcome: CheckOutcome) => void): Promise<void>
+  /** To be called after the last run, also if it throws. */
+  end?(): Promise<void>
+}
+
+/** Where there is no result, nothing is known. */
+export function verdictOf(outcome: CheckOutcome): Verdict {
+  return 'result' in outcome ? outcome.result.verdict : 'inconclusive'
+}
+
+export async function outcomeOf({ request, edition }: CheckTask, io: Io): Promise<WithLateFiles<CheckOutcome>> {
+  try {
+    const { model, parts } = await loadModel(request.model, io.cwd)
+    const other = edition === undefined ? [] : differences(edition, editionOf(parts))
+    if (other.length > 0) return { failed: `a worker has another version of the model (${other.join(', ')}); copy the files to it` }
+    // The caller ends a task by terminating its thread or process, so the search must not handle Ctrl-C itself.
+    const outcome = await outcomeFor(model, request, io, new AbortController().signal)
+    return edition === undefined ? outcome : { ...outcome, lateFiles: digestLateFiles(parts) }
+  } catch (error) {
+    return failureOf(error)
+  }
+}
+
+export function outcomeFor(model: Model, request: CheckRequest, io: Io, signal: AbortSignal): Promise<CheckOutcome> {
+  return search(model, request, true, io, signal).then(({ result }) => ({ result }), failureOf)
+}
+
+/** Why there is no result. */
+export function failureOf(error: unknown): Exclude<CheckOutcome, { readonly result: CheckResult }> {
+  if (!isUserError(error)) throw error
+  return error.code === 'bad-constant' ? { refused: error.message } : { failed: error.message }
+}

@@ -1,0 +1,104 @@
+/** Random walks that several threads share (`--workers`). */
+
+import { walkShares } from '../../checker/check.ts'
+import type { Model } from '../../checker/index.ts'
+import { checkOptionNames } from '../../checker/language/options.ts'
+import type { Progress } from '../../checker/search/result.ts'
+import type { SharedWalks, WalkShare } from '../../checker/strategies/walks.ts'
+import { blocks } from '../../checker/strategies/walks.ts'
+import { pick } from '../../core/collections.ts'
+import { finish } from '../../core/in-slices.ts'
+import { counted, plural } from '../../core/text/quantities.ts'
+import { fitThreads } from './cores.ts'
+import { inSlices } from '../interrupt.ts'
+import type { Io } from '../io.ts'
+import { loadModel } from '../loading/load-model.ts'
+import type { ProgressLine } from '../output/progress.ts'
+import type { CheckRequest } from '../output/reproduce.ts'
+import { askedOf } from './job-options.ts'
+import type { WalkTask } from './task-thread.ts'
+import { aloneText, TaskThread } from './task-thread.ts'
+
+const now = (): number => performance.timeOrigin + performance.now()
+const [next, end] = [0, 1]
+
+/** No block is needed from this one on. */
+function endAt(turns: Int32Array, block: number): void {
+  for (let last = Atomics.load(turns, end); block < last; last = Atomics.load(turns, end)) Atomics.compareExchange(turns, end, last, block)
+}
+
+/** Takes the walks of a check together with other threads. What one of them fails to do is missing, and left to the caller. */
+export async function walkTogether(
+  model: Model,
+  request: CheckRequest,
+  progress: ProgressLine,
+  signal: AbortSignal,
+  io: Io,
+): Promise<SharedWalks> {
+  const began = now()
+  const { workers = 1, walks = 10_000 } = request
+  const count = Math.ceil(walks / blocks.walks)
+  const turns = new Int32Array(new SharedArrayBuffer(8))
+  turns[end] = count
+  const stop = (): void => endAt(turns, 0)
+  signal.addEventListener('abort', stop)
+  const drawing = setInterval(() => {
+    const begun = Math.min(walks, blocks.walks * Atomics.load(turns, next))
+    progress.say(`${counted(begun)} of ${plural(walks, 'walk')} begun`)
+  }, 100)
+  // Not the signal: they end by themselves soon after an interrupt, and have something to show then.
+  const needless = new AbortController()
+  const threads = Array.from({ length: fitThreads(Math.min(workers, count) - 1, io) }, () => new TaskThread(needless.signal))
+  const task: WalkTask = { walks: { ...askedOf(request), model: request.model }, turns, began }
+  let failure: string | undefined
+  const others = threads.map(async (thread) => {
+    const shares = (await thread.run<readonly WalkShare[]>(task)) ?? []
+    if (!('failed' in shares)) return shares
+    failure ??= shares.failed
+    endAt(turns, Atomics.load(turns, next))
+    return []
+  })
+  try {
+    const own = await inSlices(sharesOf(model, task), () => undefined)
+    // Most counterexamples are found before the others have loaded the model.
+    if (own[0]?.block === 0 && own[0].limit === null && Atomics.load(turns, end) === 1) needless.abort()
+    const shares = [own, ...(await Promise.all(others))]
+    progress.clear()
+    if (failure !== undefined) io.stderr.write(aloneText(failure))
+    return { threads: shares, ms: now() - began }
+  } finally {
+    clearInterval(drawing)
+    signal.removeEventListener('abort', stop)
+    await Promise.all(threads.map((thread) => thread.end()))
+  }
+}
+
+/** What another thread does of it. */
+export async function walksOf(task: WalkTask, io: Io): Promise<readonly WalkShare[]> {
+  const { model } = await loadModel(task.walks.model, io.cwd)
+  return finish(sharesOf(model, task))
+}
+
+function sharesOf(model: Model, { walks: request, turns, began }: WalkTask): Generator<Progress, readonly WalkShare[], void> {
+  const { timeMs } = request
+  // Starting the thread and loading the model has taken some of it.
+  const left = timeMs === undefined ? {} : { timeMs: Math.max(1, timeMs - (now() - began)) }
+  let block = 0
+  const isNeeded = (): boolean => block < Atomics.load(turns, end)
+  const signal = {
+    get aborted() {
+      return !isNeeded()
+    },
+  }
+  return walkShares(
+    model,
+    { ...pick(request, checkOptionNames), ...left, signal },
+    {
+      next: () => {
+        block = Atomics.add(turns, next, 1)
+        return isNeeded() ? block : null
+      },
+      end: () => endAt(turns, block + 1),
+    },
+  )
+}

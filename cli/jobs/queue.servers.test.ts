@@ -1,0 +1,173 @@
+/** Checks that workers take from a queue. Runs the build, as users do. */
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { RedisServer, redisProgram, redisRemedy } from '../../traces/replay/redis/redis-server.ts'
+import { ServerSandbox } from '../../traces/replay/servers/server-sandbox.ts'
+import { type Finished, root, start } from '../testing/process.ts'
+import { lockModel } from '../testing/user-model.ts'
+
+const sweep = ['check', 'two-phase-commit', '--sweep', 'resourceManagers=3..7']
+const judged = ({ stdout }: Finished) =>
+  JSON.parse(stdout).checks.map(({ constants, verdict, distinct }: Record<string, unknown>) => ({ constants, verdict, distinct }))
+const verdicts = ({ stdout }: Finished): string[] =>
+  JSON.parse(stdout).checks.map(({ verdict, failed }: Record<string, unknown>) => verdict ?? failed)
+
+describe.skipIf(redisProgram() === null)(`check --queue${redisProgram() === null ? ` (${redisRemedy})` : ''}`, () => {
+  let place: ServerSandbox
+  const folder = mkdtempSync(join(tmpdir(), 'counterpoint-queue-'))
+  let url = ''
+  beforeAll(async () => {
+    place = new ServerSandbox('queue-test')
+    const user = ['--user', 'bob', 'on', '>secret', '~*', '&*', '+@all']
+    const { port } = await RedisServer.start(place, redisProgram() ?? '', user)
+    url = `redis://bob:secret@127.0.0.1:${port}`
+  })
+  afterAll(async () => {
+    await place?.close()
+    rmSync(folder, { recursive: true })
+  })
+
+  const asked = (check: readonly string[], worker: readonly string[], workerFolder = folder, env = {}): Promise<Finished> =>
+    withWorker(worker, workerFolder, () => start(['check', ...check, '--json', '--queue', url], folder, undefined, env))
+
+  /** Does something while one worker runs, in a folder of its own. */
+  async function withWorker<T>(worker: readonly string[], workerFolder: string, use: () => Promise<T>): Promise<T> {
+    let stop = (): void => {}
+    let ended: Promise<Finished> | undefined
+    await new Promise<void>((resolve, reject) => {
+      ended = start(['worker', ...worker, '--queue', url], workerFolder, (text, kill) => {
+        stop = () => kill('SIGTERM')
+        if (text.includes('waiting for checks')) resolve()
+      })
+      void ended.then(({ stderr }) => reject(new Error(stderr)))
+    })
+    try {
+      return await use()
+    } finally {
+      stop()
+      await ended
+    }
+  }
+
+  it.concurrent('gives the same summary as one machine, though a worker is killed in the middle', async () => {
+    // Where the workers of other tests do not look.
+    const apart = `${url}/1`
+    let ready = 0
+    const stops: ((signal: NodeJS.Signals) => void)[] = []
+    const workers = [0, 1, 2].map((i) =>
+      start(['worker', 'two-phase-commit', '--workers', '1', '--queue', apart], tmpdir(), (text, kill) => {
+        stops[i] = kill
+        if (text.includes('waiting for checks')) ready++
+        // By then it has taken the next one.
+        else if (i === 0) setTimeout(() => kill('SIGKILL'), 50)
+      }),
+    )
+    await expect.poll(() => ready).toBe(3)
+    const remote = await start([...sweep, '--json', '--queue', apart], tmpdir())
+    expect(remote).toMatchObject({ status: 0, stderr: '' })
+    expect(judged(remote)).toEqual(judged(await start([...sweep, '--json'], tmpdir())))
+    for (const stop of stops) stop('SIGTERM')
+    const ended = await Promise.all(workers)
+    expect(ended.map(({ status, signal }) => status ?? signal)).toEqual(['SIGKILL', 0, 0])
+    expect(ended.map(({ stderr }) => stderr).join()).not.toContain('secret')
+  })
+
+  it.concurrent('gives up a check that has killed three workers, but not one that was running beside it', async () => {
+    const there = join(folder, 'deadly')
+    mkdirSync(there)
+    // The harmless check does not end before two workers have died, and takes long enough to die with a third.
+    const acting = `
+      if (c.clients === 2) { appendFileSync('deaths', '+'); process.kill(process.pid, 'SIGKILL') }
+      do Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1000); while (statSync('deaths').size < 2);`
+    const model = lockModel.replace('s.holder = i', `${acting}\n$&`).replace('s.holder === 1', 's.holder === 0')
+    writeFileSync(join(there, 'lock.ts'), `import { appendFileSync, statSync } from 'node:fs'\n${model}`)
+    writeFileSync(join(there, 'deaths'), '')
+    const apart = ['--queue', `${url}/2`]
+    const checked = start(['check', './lock.ts', '--sweep', 'clients=1..2', '--json', ...apart], there)
+    const work = () =>
+      start(['worker', './lock.ts', '--workers', '2', ...apart], there, (_, kill) => void checked.then(() => kill('SIGTERM')))
+    for (let i = 0; i < 3; i++) expect((await work()).signal).toBe('SIGKILL')
+    await work()
+    expect(verdicts(await checked)).toEqual(['holds', 'ended 3 workers without a result'])
+    expect(readFileSync(join(there, 'deaths'), 'utf8')).toBe('+++')
+  })
+
+  it.concurrent('judges a model only where the worker has the same files', async () => {
+    const there = join(folder, 'there')
+    mkdirSync(there)
+    const model = lockModel
+      .replace("from 'counterpoint'", "from 'counterpoint'\nimport { allowed } from './allowed.ts'")
+      .replace('s.inside < 2', 's.inside < allowed')
+    for (const place of [folder, there]) {
+      writeFileSync(join(place, 'lock.ts'), model)
+      writeFileSync(join(place, 'allowed.ts'), 'export const allowed = 2\n')
+    }
+    const check = ['./lock.ts', '--bug', 'no-guard']
+    expect(verdicts(await asked(check, ['./lock.ts'], there))).toEqual(['violated'])
+    writeFileSync(join(there, 'allowed.ts'), 'export const allowed = 9\n')
+    const mismatched = await asked(check, ['./lock.ts'], there, { COUNTERPOINT_QUEUE_TIMEOUT: '10' })
+    const difference = 'a worker has another version of the model (allowed.ts); copy the files to it'
+    expect([mismatched.status, verdicts(mismatched)]).toEqual([3, [difference]])
+    expect(mismatched.stderr).toContain(`no worker matches, waiting up to 10 s for one: ${difference}\n`)
+  })
+
+  it.concurrent('judges a specification with the configuration that was asked for, and with every option', async () => {
+    const lease = join(root, 'examples/tla/Lease.tla')
+    cpSync(lease, join(folder, 'Lease.tla'))
+    const text = readFileSync(lease.replace('.tla', '.cfg'), 'utf8')
+    writeFileSync(join(folder, 'Lease.cfg'), text)
+    writeFileSync(join(folder, 'broken.cfg'), text.replace('Fencing = TRUE', 'Fencing = FALSE'))
+    expect(verdicts(await asked(['Lease.tla', '--config', 'broken.cfg'], ['Lease.tla#broken.cfg']))).toEqual(['violated'])
+    const { stdout } = await asked(['two-phase-commit', '--symmetry'], ['two-phase-commit', 'Lease.tla'])
+    expect(JSON.parse(stdout).checks).toMatchObject([{ verdict: 'holds', symmetry: { orbits: 314 } }])
+  })
+
+  it.concurrent('judges histories as one machine does, also by a specification of the user that the worker was started with', async () => {
+    const there = join(folder, 'specs')
+    mkdirSync(there)
+    const spec = `import { register } from 'counterpoint/properties'\nexport default { ...register, name: 'mine' }\n`
+    for (const file of [join(folder, 'mine.ts'), join(there, 'own.ts')]) writeFileSync(file, spec)
+    for (const name of ['stale-read.edn', 'write-skew.edn']) cpSync(join(root, 'examples', name), join(folder, name))
+    const event = { process: 0, f: 'write', value: 1 }
+    const history = (['invoke', 'ok'] as const).map((type) => `${JSON.stringify({ ...event, type })}\n`)
+    writeFileSync(join(folder, 'write.jsonl'), history.join(''))
+    writeFileSync(join(folder, 'large.jsonl'), history.join('').padEnd(2 ** 25 + 1, '\n'))
+
+    const untimed = ({ status, stdout, stderr }: Finished) => ({
+      status,
+      stdout: stdout.replace(/[\d.]+ m?s\b|"seconds": .*/g, ''),
+      stderr: stderr.replace(/^\d+ of .* judged\n/gm, ''),
+    })
+    const both = async (...argv: readonly string[]) => {
+      const [here, away] = await Promise.all([[], ['--queue', url]].map((more) => start(['verify', ...argv, ...more], folder)))
+      expect(untimed(away as Finished)).toEqual(untimed(here as Finished))
+      return away as Finished
+    }
+    await withWorker(['--histories', './own.ts'], there, async () => {
+      expect((await both('stale-read.edn', 'none.edn', 'write-skew.edn', 'write.jsonl')).status).toBe(1)
+      expect((await both('write.jsonl', '--model', './mine.ts', '--json')).status).toBe(0)
+      const refused = ['verify', 'large.jsonl', 'write.jsonl', '--model', 'register', '--level', 'serializable', '--queue', url]
+      expect(await start(refused, folder)).toMatchObject({
+        status: 2,
+        stderr: [
+          'error: large.jsonl: larger than 32 MB, which a queue does not take; check it without --queue\n',
+          'error: --level serializable: only for transactions (--model list-append or rw-register), not for register\n',
+        ].join(''),
+      })
+    })
+  })
+
+  it('says what is wrong with its address, without the password', async () => {
+    const run = async (address: string) => (await start([...sweep, '--queue', address], tmpdir())).stderr
+    expect(await run('localhost')).toBe('error: --queue: expected the address of a Redis or Valkey, such as redis://localhost:6379\n')
+    expect(await run(url.replace('secret', 'secrets'))).toBe(
+      `error: --queue: ${new URL(url).host} refuses the login; give user and password as in redis://USER:PASSWORD@HOST\n`,
+    )
+    const nobody = `redis://bob:top@secret@127.0.0.1:${await place.freePort()}`
+    expect(await run(nobody)).toMatch(
+      /^error: --queue: no Redis server answers at redis:\/\/127\.0\.0\.1:\d+: .*; start one there, or correct the address\n$/,
+    )
+  })
+})

@@ -1,0 +1,77 @@
+/** Many checks in one summary: the worst first, then the smallest counterexample, and the command that repeats it. */
+import type { Model, Verdict, Violation } from '../../checker/index.ts'
+import { foundBy } from '../../checker/search/result.ts'
+import { countBy, sortBy } from '../../core/collections.ts'
+import { counted, plural } from '../../core/text/quantities.ts'
+import { printed, type StyledText, span, visible, wrap } from '../../core/text/text.ts'
+import { showTrace } from '../../traces/drawing/show.ts'
+import type { Printing } from '../io.ts'
+import { elapsed } from '../quantities.ts'
+import { commandText, reproduceCommand } from '../output/reproduce.ts'
+import { verdictMarks, whyText } from '../output/summary.ts'
+import { warningsText } from '../output/warnings.ts'
+import { type Checked, verdictOf } from './outcome.ts'
+
+const order: readonly Verdict[] = ['violated', 'inconclusive', 'holds']
+
+/** The counterexample, or witness, with the fewest steps. */
+export function smallest(checked: readonly Checked[]): Violation | null {
+  return sortBy(checked.flatMap(foundIn), ({ trace }) => trace.steps.length)[0] ?? null
+}
+
+function foundIn({ outcome }: Checked): readonly Violation[] {
+  return 'result' in outcome ? foundBy(outcome.result) : []
+}
+
+export function sweepText(model: Model, checked: readonly Checked[], warnings: readonly string[], printing: Printing): string {
+  const { width, colour } = printing
+  const rows = sortBy(checked, ({ outcome }) => ('refused' in outcome ? order.length : order.indexOf(verdictOf(outcome)))).map(
+    (each): StyledText => [...headOf(each), span(`  ${visible(variantOf(each, checked))}: ${visible(outcomeText(each))}`)],
+  )
+  const results = checked.flatMap(({ outcome }) => ('result' in outcome ? [outcome.result] : []))
+  const states = results.reduce((sum, { distinct }) => sum + distinct, 0)
+  const seconds = results.reduce((sum, result) => sum + result.seconds, 0)
+  const count = countBy(checked, ({ outcome }) => ('refused' in outcome ? 'refused' : verdictOf(outcome)))
+  const totals = Object.entries(count).map(([name, number]) => `${counted(number)} ${name === 'holds' && number > 1 ? 'hold' : name}`)
+  const actions = Object.keys(results[0]?.actions ?? {})
+  const never = actions.filter((name) => results.every((result) => result.actions[name]?.enabled === 0))
+  const lines: StyledText[] = [
+    [span(model.name, 'bold'), span(`: ${plural(checked.length, 'check')}`)],
+    [],
+    ...rows.flatMap((row) => wrap(row, { width, indent: 4 })),
+    [],
+    ...wrap([span(`${totals.join(', ')}; ${plural(states, 'state')} in ${elapsed(seconds)} of search`)], { width, indent: 2 }),
+    ...(never.length === 0 ? [] : wrap([span(`never enabled in any of them: ${never.join(', ')}`, 'yellow')], { width, indent: 2 })),
+  ]
+  const summary = `${printed(lines, colour)}${warningsText(warnings, printing)}`
+  const found = smallest(checked)
+  const source = checked.find((each) => found !== null && foundIn(each).includes(found))
+  if (found === null || source === undefined) return summary
+  const drawn = showTrace(model, { ...found.trace, part: found.part }, { width, colour })
+  const { out } = source.request
+  const replay = out === undefined || out === '-' ? '' : `replay: ${commandText('replay', [out], [])}\n`
+  return `${summary}\n${drawn}\nreproduce: ${reproduceCommand(source.request)}\n${replay}`
+}
+
+function headOf({ outcome }: Checked): StyledText {
+  if ('refused' in outcome) return [span('- refused     ', 'dim')]
+  const verdict = verdictOf(outcome)
+  const { mark, style } = verdictMarks[verdict]
+  return [span(`${mark} ${verdict.padEnd(12)}`, ['bold', style])]
+}
+
+/** The constants, and the seed, in which the checks differ. */
+function variantOf({ request }: Checked, all: readonly Checked[]): string {
+  const names = Object.keys(request.constants ?? {}).filter((name) => all.some((other) => valueOf(other, name) !== valueOf(all[0], name)))
+  const seed = all.some((other) => other.request.seed !== request.seed) ? [`seed ${request.seed}`] : []
+  return [...names.map((name) => `${name}=${request.constants?.[name]}`), ...seed].join(' ') || 'as given'
+}
+
+function valueOf(checked: Checked | undefined, name: string): unknown {
+  return checked?.request.constants?.[name]
+}
+
+function outcomeText({ outcome }: Checked): string {
+  if ('result' in outcome) return whyText(outcome.result)
+  return 'refused' in outcome ? outcome.refused : outcome.failed
+}

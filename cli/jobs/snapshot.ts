@@ -1,0 +1,60 @@
+/** Detects files of a model that change while a command runs, or that differ between machines but are read only during a job. */
+import { existsSync, statSync } from 'node:fs'
+import { dirname, join, relative, resolve, sep } from 'node:path'
+import { partsOf } from '../loading/own-modules.ts'
+import { differences, type Edition, editionOf } from '../loading/source-digests.ts'
+
+/** The files of a model or specification, and their digests at one moment. */
+export interface FileSnapshot {
+  readonly parts: readonly string[]
+  readonly edition: Edition
+}
+
+export function takeSnapshot(parts: readonly string[]): FileSnapshot {
+  return { parts, edition: editionOf(parts) }
+}
+
+export function hasChanged({ parts, edition }: FileSnapshot): boolean {
+  try {
+    return differences(edition, editionOf(parts)).length > 0
+  } catch {
+    // A file was deleted or is being replaced.
+    return true
+  }
+}
+
+/** The digests of files that were first read during a job, by their paths relative to the model's folder. An edition cannot include them. */
+export type LateFiles = Readonly<Record<string, string>>
+
+/** A job's outcome as a worker's thread returns it. */
+export type WithLateFiles<Outcome> = Outcome & { readonly lateFiles?: LateFiles }
+
+/** @param parts the model's files before the job, its own file first */
+export function digestLateFiles(parts: readonly string[]): LateFiles {
+  const [main] = parts
+  if (main === undefined) return {}
+  const known = new Set(parts)
+  const late = partsOf(main).filter((part, i) => i > 0 && !known.has(part))
+  return Object.fromEntries(late.map((part) => [relative(dirname(main), part).split(sep).join('/'), digestFile(part)]))
+}
+
+/** Returns the names of a worker's late files that differ on this machine or are missing. */
+export function compareLateFiles(lateFiles: LateFiles, [main = '']: readonly string[]): readonly string[] {
+  return Object.keys(lateFiles).filter((name) => digestFile(locate(name, dirname(main))) !== lateFiles[name])
+}
+
+/** Packages may be installed beside the model on one machine, and in a parent folder on another. */
+function locate(name: string, folder: string): string {
+  const inPackages = /(?:^|\/)(node_modules\/.+)$/s.exec(name)?.[1]
+  if (inPackages === undefined) return resolve(folder, name)
+  const file = join(folder, inPackages)
+  return existsSync(file) || dirname(folder) === folder ? file : locate(name, dirname(folder))
+}
+
+function digestFile(file: string): string {
+  try {
+    return statSync(file).isFile() ? Object.values(editionOf([file])).join() : 'missing'
+  } catch {
+    return 'missing'
+  }
+}

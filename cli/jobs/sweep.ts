@@ -1,0 +1,101 @@
+/** `counterpoint check --sweep`: many checks of one model, on all cores or on many machines, with one summary. */
+import { checkedProgram } from '../../checker/check.ts'
+import type { Verdict } from '../../checker/index.ts'
+import { checkOptionNames } from '../../checker/language/options.ts'
+import { pick } from '../../core/collections.ts'
+import { isUserError, UserError } from '../../core/errors.ts'
+import { plural } from '../../core/text/quantities.ts'
+import { requireOutputs } from '../output/files.ts'
+import { interruptible } from '../interrupt.ts'
+import { exitStatus, type Io, printingTo } from '../io.ts'
+import { type LoadedModel, loadModel } from '../loading/load-model.ts'
+import { progressBeside } from '../output/progress.ts'
+import type { CheckRequest } from '../output/reproduce.ts'
+import { saveTrace } from '../commands/trace-file.ts'
+import { QueueOutageError } from './connection.ts'
+import { type Checked, type CheckOutcome, type Runner, verdictOf } from './outcome.ts'
+import { smallest, sweepText } from './report.ts'
+
+export interface SweepOptions {
+  readonly json: boolean
+  /** Whether the first violation ends the rest. */
+  readonly failFast: boolean
+  /** Warnings about the command as a whole. */
+  readonly warnings?: readonly string[]
+  readonly runnerFor: (loaded: LoadedModel) => Promise<Runner>
+}
+
+export async function checkAll(requests: readonly CheckRequest[], options: SweepOptions, io: Io): Promise<number> {
+  const { json, failFast, runnerFor } = options
+  const [{ model: name, out } = { model: '' }] = requests
+  const loaded = await loadModel(name, io.cwd)
+  requireOutputs([['--out', out]], [['model', loaded.file]], io.cwd)
+  const refused = requests.map((request) => refusalOf(loaded, request))
+  const first = refused.find((message) => message !== null)
+  if (first !== undefined && first !== null && refused.every((message) => message !== null)) throw new UserError('bad-constant', first)
+
+  const runner = await runnerFor(loaded)
+  const outcomes: (CheckOutcome | null)[] = refused.map((message) => (message === null ? null : { refused: message }))
+  const wanted = [...requests.keys()].filter((i) => outcomes[i] === null)
+  const progress = progressBeside(json, io)
+  const interruption = interruptible(io, progress)
+  const enough = new AbortController()
+  const signal = AbortSignal.any([interruption.signal, enough.signal])
+  let done = 0
+  let outage: QueueOutageError | null = null
+  try {
+    await runner.run(
+      wanted.map((i) => requests[i] as CheckRequest),
+      signal,
+      (index, outcome) => {
+        outcomes[wanted[index] as number] = outcome
+        progress.say(`${++done} of ${plural(wanted.length, 'check')} done`)
+        if (failFast && verdictOf(outcome) === 'violated') enough.abort()
+      },
+    )
+  } catch (error) {
+    if (!(error instanceof QueueOutageError) || done === 0) throw error
+    outage = error
+  } finally {
+    progress.clear()
+    interruption.end()
+    await runner.end?.()
+  }
+  const why = interruption.signal.aborted ? 'interrupted' : (outage?.message ?? 'not run: another check found a violation')
+  const checked = requests.map((request, i): Checked => ({ request, outcome: outcomes[i] ?? { failed: why } }))
+  const found = smallest(checked)
+  if (found !== null && out !== undefined) saveTrace({ ...found.trace, part: found.part }, out, io, loaded)
+  const verdict = worst(checked)
+  const warnings = collectWarnings(options.warnings ?? [], checked)
+  const document = { model: loaded.model.name, verdict, warnings, checks: checked.map(documentOf) }
+  if (json) io.stdout.write(`${JSON.stringify(document, null, 2)}\n`)
+  else io.stdout.write(sweepText(loaded.model, checked, warnings, printingTo(io)))
+  if (outage !== null && verdict !== 'violated') throw outage
+  return interruption.signal.aborted ? exitStatus.interrupted : exitStatus[verdict]
+}
+
+/** Why the model refuses what this check gives it. Whatever is wrong with all of them ends the command. */
+function refusalOf({ model }: LoadedModel, request: CheckRequest): string | null {
+  try {
+    checkedProgram(model, pick(request, checkOptionNames))
+    return null
+  } catch (error) {
+    if (isUserError(error) && error.code === 'bad-constant') return error.message
+    throw error
+  }
+}
+
+/** Checks often share a warning; the summary has it once. */
+function collectWarnings(general: readonly string[], checked: readonly Checked[]): readonly string[] {
+  return [...new Set([...general, ...checked.flatMap(({ outcome }) => ('result' in outcome ? outcome.result.warnings : []))])]
+}
+
+/** Constants that the model refuses have no verdict. */
+function worst(checked: readonly Checked[]): Verdict {
+  const verdicts = checked.filter(({ outcome }) => !('refused' in outcome)).map(({ outcome }) => verdictOf(outcome))
+  return verdicts.find((verdict) => verdict === 'violated') ?? verdicts.find((verdict) => verdict === 'inconclusive') ?? 'holds'
+}
+
+function documentOf({ request: { constants, seed }, outcome }: Checked): object {
+  return 'result' in outcome ? outcome.result : { constants, ...(seed !== undefined && { seed }), ...outcome }
+}

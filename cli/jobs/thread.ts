@@ -1,0 +1,37 @@
+/** Entry point of the threads of `task-thread.ts` and the processes of `isolated-check.ts`. Runs one task at a time. */
+import { Console } from 'node:console'
+import { parentPort } from 'node:worker_threads'
+import { inlineLess } from '../../core/inlining.ts'
+import { processIo } from '../io.ts'
+import { loadModel } from '../loading/load-model.ts'
+import { failureOf, outcomeOf } from './outcome.ts'
+import type { Failed } from './queue.ts'
+import type { WorkerTask } from './task-thread.ts'
+
+// A model's own output must not mix with the results on stdout.
+globalThis.console = new Console(process.stderr, process.stderr)
+
+const io = processIo()
+
+function loadFailureOf(error: unknown): Failed {
+  const failure = failureOf(error)
+  return 'refused' in failure ? { failed: failure.refused } : failure
+}
+
+async function runTask(task: WorkerTask): Promise<object> {
+  if ('load' in task) return loadModel(task.load, io.cwd).then(() => ({}), failureOf)
+  if ('source' in task) return (await import('./worker-source.ts')).loadSource(task.source, io.cwd).catch(loadFailureOf)
+  if ('request' in task) return outcomeOf(task, io)
+  if ('walks' in task) return (await import('./parallel-walks.ts')).walksOf(task, io).catch(failureOf)
+  const { judgeAway } = await import('../commands/verify/remote-job.ts')
+  return judgeAway(task, io)
+}
+
+if (parentPort !== null) parentPort.on('message', async (task: WorkerTask) => parentPort?.postMessage(await runTask(task)))
+else {
+  inlineLess()
+  // Ctrl-C reaches the whole process group, but only the parent decides when this process ends.
+  io.onInterrupt(() => {})
+  process.on('disconnect', () => process.exit())
+  process.on('message', async (task: WorkerTask) => process.send?.(await runTask(task)))
+}

@@ -1,0 +1,29 @@
+/** A model or specification that a worker was started with. Every job loads its files anew, so the worker follows changes to them. */
+import { resolve } from 'node:path'
+import { isModel } from '../../checker/language/model.ts'
+import { isSpec } from '../../properties/spec.ts'
+import { loadDefault, loadModel, looksLikeFile } from '../loading/load-model.ts'
+import { partsOf } from '../loading/own-modules.ts'
+import { historyTopic } from '../commands/verify/queued.ts'
+import type { Topic } from './queue.ts'
+import { checkTopic } from './queued-checks.ts'
+import { type FileSnapshot, takeSnapshot } from './snapshot.ts'
+
+export interface WorkerSource {
+  readonly topic: Topic
+  readonly snapshot: FileSnapshot
+}
+
+/**
+ * Loads an argument of `counterpoint worker`.
+ * @throws UserError if it is neither a model nor a specification
+ */
+export async function loadSource(name: string, cwd: string): Promise<WorkerSource> {
+  if (looksLikeFile(name) && !/\.tla(#|$)/.test(name)) {
+    const is = (value: unknown) => isModel(value) || isSpec(value)
+    const exported = await loadDefault(name, cwd, { is, noun: 'model or specification', made: 'defineModel or defineSpec' })
+    if (isSpec(exported)) return { topic: historyTopic(exported), snapshot: takeSnapshot(partsOf(resolve(cwd, name))) }
+  }
+  const loaded = await loadModel(name, cwd)
+  return { topic: checkTopic(loaded), snapshot: takeSnapshot(loaded.parts) }
+}

@@ -1,0 +1,115 @@
+/** Finds the model that a command names: one of this package's, or the default export of a user's TypeScript or JavaScript file. */
+import { existsSync, statSync } from 'node:fs'
+import { dirname, join, relative, resolve } from 'node:path'
+import { setImmediate } from 'node:timers/promises'
+import { pathToFileURL } from 'node:url'
+import type { Model } from '../../checker/index.ts'
+import { isModel } from '../../checker/language/model.ts'
+import { UserError } from '../../core/errors.ts'
+import { suggest } from '../../core/names.ts'
+import { modelNamed, modelNames } from '../../models/by-name.ts'
+import { loadFailure } from './load-failure.ts'
+import { addImport, partsOf, prepareLoading } from './own-modules.ts'
+import { userFiles } from './user-files.ts'
+
+export interface LoadedModel {
+  readonly model: Model
+  /** The absolute path of the user's file; `null` for a model of this package. */
+  readonly file: string | null
+  /** All files of the user that the model is made of. */
+  readonly parts: readonly string[]
+}
+
+/**
+ * Loads a model by its name or by the path of its file.
+ * @throws UserError with one line that says what is wrong and where
+ */
+export async function loadModel(name: string, cwd: string): Promise<LoadedModel> {
+  const [, specification, configuration] = /^(.+\.tla)(?:#(.+))?$/is.exec(name) ?? []
+  const file = resolve(cwd, name)
+  if (specification !== undefined) return { ...(await loadSpecification(specification, configuration, cwd)), file }
+  if (looksLikeFile(name)) return { model: await loadDefault(name, cwd, modelKind), file, parts: partsOf(file) }
+  return catalogued(name)
+}
+
+async function loadSpecification(
+  shown: string,
+  configuration: string | undefined,
+  cwd: string,
+): Promise<Pick<LoadedModel, 'model' | 'parts'>> {
+  const [{ loadTla }, { specificationFiles }] = await Promise.all([import('../../tla/index.ts'), import('../../tla/files.ts')])
+  const path = relative(process.cwd(), resolve(cwd, shown))
+  const options = configuration === undefined ? {} : { config: join(dirname(path), configuration) }
+  const model = loadTla(path, options)
+  const parts = specificationFiles(path, options.config).map((part) => resolve(part))
+  for (const part of parts) addImport(path, part)
+  return { model, parts }
+}
+
+export async function catalogued(name: string): Promise<LoadedModel> {
+  const model = await modelNamed(name)
+  if (model !== null) return { model, file: null, parts: [] }
+  const choice = suggest(name, modelNames)
+  throw new UserError('bad-option', `unknown model "${name}"${choice} (for a file, give its path: ./${name}.ts)`)
+}
+
+/** With what it is called before it: an implementation, a model. */
+function article(noun: string): string {
+  return `${/^[aeiou]/.test(noun) ? 'an' : 'a'} ${noun}`
+}
+
+/** What a file's default export has to be. */
+export interface ExportKind<T> {
+  readonly is: (value: unknown) => value is T
+  readonly noun: string
+  /** The function that makes it. */
+  readonly made: string
+}
+
+const modelKind: ExportKind<Model> = { is: isModel, noun: 'model', made: 'defineModel' }
+
+export function looksLikeFile(name: string): boolean {
+  return /[\\/]/.test(name) || /\.([cm]?[jt]s|tla)$/.test(name)
+}
+
+/**
+ * The default export of a user's file, which may import this package whether or not it is installed.
+ * @throws UserError with one line that says what is wrong and where
+ */
+export async function loadDefault<T>(shown: string, cwd: string, { is, noun, made }: ExportKind<T>): Promise<T> {
+  const path = resolve(cwd, shown)
+  if (!existsSync(path)) throw new UserError('bad-file', `${shown}: file not found; give the path of ${article(noun)} file`)
+  if (!statSync(path).isFile() || !/\.[cm]?[jt]s$/.test(path)) {
+    throw new UserError('bad-file', `${shown}: not ${article(noun)} file; give the path of a .ts, .mts, .js or .mjs file`)
+  }
+  await prepareLoading(path)
+  userFiles.push({ path, shown })
+  const loaded = await importModule(path, shown)
+  const exported = defaultExport(loaded, is)
+  if (is(exported)) return exported
+  if (exported === undefined) {
+    const named = Object.entries(loaded).find(([, value]) => is(value))?.[0]
+    const remedy = named === undefined ? `add: export default ${made}({ ... })` : `add: export default ${named}`
+    throw new UserError('bad-file', `${shown}: no default export; ${remedy}`)
+  }
+  const kind = Array.isArray(exported) ? 'an array' : exported === null ? 'null' : `a value of type ${typeof exported}`
+  throw new UserError('bad-file', `${shown}: the default export is ${kind}, not ${article(noun)}; export the result of ${made}`)
+}
+
+async function importModule(path: string, shown: string): Promise<Record<string, unknown>> {
+  try {
+    const loaded = (await import(pathToFileURL(path).href)) as Record<string, unknown>
+    // A promise that the file has left to fail ends the process now, before there is a verdict.
+    await setImmediate()
+    return loaded
+  } catch (error) {
+    throw new UserError('bad-file', loadFailure(error, path, shown))
+  }
+}
+
+/** CommonJS compiled from ES modules has its default export one level further down. */
+function defaultExport(loaded: Readonly<Record<string, unknown>>, is: (value: unknown) => boolean): unknown {
+  const exported = loaded['default']
+  const inner = typeof exported === 'object' && exported !== null ? (exported as { default?: unknown }).default : undefined
+  return inner !== undefined && !is(exported) ? inner : exported
+}

@@ -1,0 +1,78 @@
+/** What a command loads before it begins: that took longer than to check a small model, when it was everything. */
+import { spawnSync } from 'node:child_process'
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { describe, expect, it } from 'vitest'
+import { root, shell } from '../testing/process.ts'
+
+interface Coverage {
+  readonly result: readonly { readonly url: string }[]
+}
+
+interface Loaded {
+  /** Of this package. */
+  readonly files: readonly string[]
+  readonly packages: readonly string[]
+}
+
+/** What a command has loaded when it ends, as Node writes it down for measurements of coverage. */
+function loadedBy(...argv: readonly string[]): Loaded {
+  const folder = mkdtempSync(join(tmpdir(), 'counterpoint-loading-'))
+  try {
+    const env = { ...process.env, NODE_V8_COVERAGE: folder }
+    const { stderr } = spawnSync(process.execPath, ['--import', 'tsx', 'cli/main.ts', ...argv], { cwd: root, encoding: 'utf8', env })
+    expect(stderr).toBe('')
+    const reports = readdirSync(folder).map((name) => JSON.parse(readFileSync(join(folder, name), 'utf8')) as Coverage)
+    const urls = reports.flatMap(({ result }) => result.map(({ url }) => url))
+    const own = pathToFileURL(root).href
+    const packages = urls.flatMap((url) => /.*\/node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(url)?.[1] ?? [])
+    return {
+      files: urls.flatMap((url) => (url.startsWith(own) && !url.includes('/node_modules/') ? [url.slice(own.length)] : [])),
+      // What compiles the sources is not for the command.
+      packages: [...new Set(packages)].filter((name) => !/^(tsx$|@?esbuild)/.test(name)).sort(),
+    }
+  } finally {
+    rmSync(folder, { recursive: true, force: true })
+  }
+}
+
+describe('loaded', () => {
+  it('for the help is no command', () => {
+    const { files, packages } = loadedBy('--help')
+    expect(files).toContain('cli/commands.ts')
+    expect(files.filter((file) => /^(checker|models|properties|traces|histories|reports)\//.test(file))).toEqual(['checker/language/source-location.ts'])
+    expect(packages).toEqual(['commander'])
+  })
+
+  it('for a check of a model is that model, the checker, and what prints the result', () => {
+    const { files, packages } = loadedBy('check', 'two-phase-commit')
+    expect(files).toContain('checker/strategies/bfs.ts')
+    const printing = /^traces\/(document|drawing)\//
+    expect(files.filter((file) => /^(models|properties|traces|histories|maelstrom|reports)\//.test(file) && !printing.test(file)).sort()).toEqual([
+      'histories/reading/file-chunks.ts',
+      'models/by-name.ts',
+      'models/two-phase-commit/two-phase-commit.ts',
+      'traces/replay/show-run.ts',
+    ])
+    expect(packages).toEqual(['commander', 'fastest-levenshtein', 'immer', 'lodash', 'pure-rand', 'ts-pattern'])
+  })
+
+  it('for a history of operations is no model, no search of one, and nothing that decides on transactions', () => {
+    const { files, packages } = loadedBy('verify', 'examples/stale-read.edn')
+    expect(files).toContain('histories/verdicts/verify-file.ts')
+    const needless = /^(checker\/(engine|memo|strategies)|models\/\w+\/|properties\/isolation\/(inference|order-search)|reports\/|traces\/replay)/
+    expect(files.filter((file) => needless.test(file))).toEqual([])
+    expect(packages).toEqual(['commander', 'fastest-levenshtein', 'lodash', 'ts-pattern'])
+  })
+})
+
+it.runIf(process.platform === 'linux')('blames the address space limit, not the model, if Node cannot load a file within it', () => {
+  const model = join(root, 'examples/lost-update.ts')
+  const run = (env: string) => shell(`ulimit -c 0 -v 4194304; ${env} $COUNTERPOINT check ${model}`, tmpdir())
+  const { status, stderr } = run('')
+  // Newer versions of Node load the file despite the limit.
+  if (status !== 1) expect([status, stderr]).toEqual([2, expect.stringMatching(/ulimit -v.*NODE_OPTIONS=--disable-wasm-trap-handler/)])
+  expect(run('NODE_OPTIONS=--disable-wasm-trap-handler').status).toBe(1)
+})

@@ -1,0 +1,108 @@
+/** Lets a user's files be TypeScript, and import this package by name whether or not it is installed beside them. */
+import { existsSync, readFileSync } from 'node:fs'
+import Module, { register } from 'node:module'
+import { dirname, isAbsolute, join } from 'node:path'
+import { fileURLToPath, pathToFileURL } from 'node:url'
+import { addImport, addResolvedImport, importPort, trackFileReads } from './import-graph.ts'
+import { type HookData, resolveRequest, resolveWith } from './model-hooks.ts'
+
+export { addImport, importedFiles, partsOf } from './import-graph.ts'
+
+const extension = import.meta.url.endsWith('.ts') ? 'ts' : 'js'
+const moduleOf = (path: string): string => new URL(`../../${path}.${extension}`, import.meta.url).href
+const ownModules: Readonly<Record<string, string>> = {
+  counterpoint: moduleOf('checker/index'),
+  'counterpoint/traces': moduleOf('api/traces'),
+  ...Object.fromEntries(['models', 'properties', 'tla'].map((layer) => [`counterpoint/${layer}`, moduleOf(`${layer}/index`)])),
+}
+
+let isPrepared = false
+
+/** Installs the module hooks, once per thread. */
+export async function prepareLoading(file: string): Promise<void> {
+  if (isPrepared) return
+  isPrepared = true
+  process.setSourceMapsEnabled(true)
+  const tsx = await import('tsx/esm/api')
+  // When running from source, the hooks are TypeScript themselves.
+  if (extension === 'ts') tsx.register({ tsconfig: false })
+  const { registerHooks } = Module as unknown as {
+    readonly registerHooks?: (hooks: { readonly resolve: ReturnType<typeof resolveWith> }) => void
+  }
+  if (registerHooks === undefined) {
+    const { parse } = await import('es-module-lexer/js')
+    const data: HookData = { ownModules, imports: importPort }
+    register(`./model-hooks.${extension}`, import.meta.url, { data, transferList: [importPort] })
+    hookRequire((required) => recordStaticImports(required, parse))
+  } else {
+    registerHooks({ resolve: resolveWith(ownModules, addResolvedImport) })
+    hookRequire(() => {})
+  }
+  trackFileReads()
+  // Registered after our hooks, so that they decide what is an ES module; tsx compiles everything else to CommonJS.
+  try {
+    tsx.register({ tsconfig: findTsconfig(dirname(file)) })
+  } catch {
+    // The tsconfig may extend a package that is not installed. An import that needs its `paths` fails with an error of its own.
+    tsx.register({ tsconfig: false })
+  }
+}
+
+function findTsconfig(directory: string): string | false {
+  const file = join(directory, 'tsconfig.json')
+  if (existsSync(file)) return file
+  return dirname(directory) === directory ? false : findTsconfig(dirname(directory))
+}
+
+/** Module hooks do not see `require`. */
+function hookRequire(onRequire: (file: string) => void): void {
+  type From = { readonly filename?: string | null } | null | undefined
+  const loader = Module as unknown as { _resolveFilename: (request: string, from: From, ...rest: readonly unknown[]) => string }
+  const resolve = loader._resolveFilename
+  loader._resolveFilename = function (request, from, ...rest) {
+    let file: string
+    try {
+      file = resolve.call(this, request, from, ...rest)
+    } catch (error) {
+      const own = ownModules[request]
+      if (own === undefined) throw error
+      return fileURLToPath(own)
+    }
+    if (isAbsolute(file)) {
+      addImport(from?.filename ?? '', file)
+      if (from?.filename) onRequire(file)
+    }
+    return file
+  }
+}
+
+type Lexer = (source: string) => readonly [imports: readonly { readonly n: string | undefined; readonly d: number }[], ...unknown[]]
+
+const scanned = new Set<string>(Object.values(ownModules).map((url) => fileURLToPath(url)))
+
+/** Without `registerHooks` (Node 20), the static imports of a required ES module bypass all hooks, so they are read from its source. */
+function recordStaticImports(file: string, parse: Lexer): void {
+  if (scanned.has(file) || !/\.m?js$/.test(file)) return
+  scanned.add(file)
+  for (const specifier of listStaticImports(file, parse)) {
+    try {
+      // The hook records the import as it resolves it.
+      const url = import.meta.resolve(resolveRequest(specifier, pathToFileURL(file).href))
+      if (url.startsWith('file:')) recordStaticImports(fileURLToPath(url), parse)
+    } catch {
+      // Node reports an import that cannot be resolved when it loads the file.
+    }
+  }
+}
+
+function listStaticImports(file: string, parse: Lexer): string[] {
+  const source = readFileSync(file, 'utf8')
+  if (!/\b(import|export)\b/.test(source)) return []
+  try {
+    // `d` is -1 for a static import. Dynamic imports do pass through the hooks.
+    return parse(source)[0].flatMap(({ n, d }) => (d === -1 && n !== undefined ? [n] : []))
+  } catch {
+    // Node reports the syntax error.
+    return []
+  }
+}

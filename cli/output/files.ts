@@ -1,0 +1,126 @@
+/** The files that a command reads and writes. `-` is standard input where a file is read, and standard output where one is written. */
+import { accessSync, constants, existsSync, realpathSync, statSync } from 'node:fs'
+import { basename, dirname, join, relative, resolve } from 'node:path'
+import { UserError } from '../../core/errors.ts'
+import { fileChunks } from '../../histories/reading/file-chunks.ts'
+import { decodeText } from '../../io/text-file.ts'
+import { writeFileAtomically } from '../../io/whole-file.ts'
+import type { Io } from '../io.ts'
+import { importedFiles } from '../loading/own-modules.ts'
+
+/** The path by which a file that the user named is opened for reading. */
+export function inputPath(file: string, cwd: string): string {
+  return file === '-' ? '/dev/stdin' : resolve(cwd, file)
+}
+
+/** The path of a file that another one names from where it lies; standard input lies in the current folder. */
+export function fileNamedIn(file: string, named: string, cwd: string): string {
+  const folder = file === '-' || file === '/dev/stdin' ? '' : dirname(file)
+  return relative(cwd, resolve(cwd, folder, named)) || named
+}
+
+/**
+ * The text of a file, unpacked if gzip has packed it.
+ * @param expected what to give instead of a file that cannot be read
+ */
+export function readText(file: string, cwd: string, expected: string): string {
+  const path = inputPath(file, cwd)
+  if (!existsSync(path)) throw new UserError('bad-file', `${file}: file not found; give ${expected}`)
+  try {
+    return decodeText(Buffer.concat([...fileChunks(path, file)]))
+  } catch (error) {
+    const why = (error as Error).message.replace(`cannot read ${file}: `, '')
+    throw new UserError('bad-file', `${file}: cannot read the file (${why}); give ${expected}`)
+  }
+}
+
+/** What a command writes to a file that a flag names. */
+export type OutputFile = readonly [flag: string, file: string | undefined]
+/** What a command reads, such as `model`, and the file. */
+export type InputFile = readonly [what: string, file: string | null | undefined]
+
+/**
+ * Refuses, before the work rather than after it, files that cannot be written, that the command reads, or that it would write twice. What a
+ * file imports is known once that is loaded.
+ * Files are compared as the file system knows them, through links and other spellings.
+ */
+export function requireOutputs(writes: readonly OutputFile[], reads: readonly InputFile[], cwd: string): void {
+  const taken = new Map<string, string>()
+  for (const file of importedFiles())
+    for (const name of namesOf(file)) taken.set(name, 'this would overwrite a module that the command has imported')
+  for (const [what, file] of reads)
+    if (typeof file === 'string') for (const name of namesOf(inputPath(file, cwd))) taken.set(name, `this would overwrite the ${what}`)
+  for (const [flag, file] of writes) {
+    if (file === undefined) continue
+    const names = file === '-' ? ['-'] : namesOf(resolve(cwd, file))
+    const why = names.flatMap((name) => taken.get(name) ?? [])[0]
+    if (why !== undefined) throw new UserError('bad-file', `${flag} ${file}: ${why}; choose another file`)
+    for (const name of names) taken.set(name, `${flag} writes this file, too`)
+    if (file !== '-') requireWritable(file, cwd, flag)
+  }
+}
+
+/** What identifies a file: where it is, and, if it exists, its inode, which its hard links share. */
+function namesOf(path: string): readonly string[] {
+  if (existsSync(path)) {
+    const { dev, ino } = statSync(path, { bigint: true })
+    return [realpathSync(path), `${dev}:${ino}`]
+  }
+  const folder = dirname(path)
+  return [existsSync(folder) ? join(realpathSync(folder), basename(path)) : path]
+}
+
+function requireWritable(file: string, cwd: string, flag: string): void {
+  const path = resolve(cwd, file)
+  if (!isFolder(dirname(path))) throw new UserError('bad-file', `${flag} ${file}: folder ${dirname(file)} not found; create it first`)
+  if (existsSync(path) && !statSync(path).isFile())
+    throw new UserError('bad-file', `${flag} ${file}: not a regular file; choose another name`)
+  if (!isWritable(dirname(path)))
+    throw new UserError('bad-file', `${flag} ${file}: folder ${dirname(file)} is not writable; choose another one`)
+}
+
+/** The same for a folder that a command makes where there is none. */
+export function requireNewFolder(folder: string, cwd: string, flag: string): void {
+  const path = resolve(cwd, folder)
+  if (isFolder(path)) requireWritableFolder(folder, cwd, flag)
+  else if (existsSync(path)) throw new UserError('bad-file', `${flag} ${folder}: not a folder; choose another name`)
+  else requireWritable(folder, cwd, flag)
+}
+
+/** The same for a folder that is to hold several. */
+export function requireWritableFolder(folder: string, cwd: string, flag = '--out'): void {
+  const path = resolve(cwd, folder)
+  if (!isFolder(path)) throw new UserError('bad-file', `${flag} ${folder}: folder not found; create it first`)
+  if (!isWritable(path)) throw new UserError('bad-file', `${flag} ${folder}: folder not writable; choose another one`)
+}
+
+/** For a command that writes a file to standard output: everything else that it prints goes to standard error. */
+export function besideFiles(io: Io, writes: readonly OutputFile[], json = false): Io {
+  const flag = writes.find(([, file]) => file === '-')?.[0]
+  if (flag === undefined) return io
+  if (json) throw new UserError('bad-option', `${flag} -: --json already uses standard output; name a file`)
+  return { ...io, stdout: io.stderr, files: io.stdout }
+}
+
+/** Writes a file that a flag names; a reader never sees half of it, and after a failure nothing is left. */
+export function saveText(text: string, file: string, io: Io, flag = '--out'): void {
+  try {
+    if (file === '-') (io.files ?? io.stdout).write(text)
+    else writeFileAtomically(resolve(io.cwd, file), text)
+  } catch (error) {
+    throw new UserError('bad-file', `${flag} ${file}: cannot write the file (${(error as Error).message}); choose another place`)
+  }
+}
+
+function isFolder(path: string): boolean {
+  return existsSync(path) && statSync(path).isDirectory()
+}
+
+function isWritable(folder: string): boolean {
+  try {
+    accessSync(folder, constants.W_OK)
+    return true
+  } catch {
+    return false
+  }
+}

@@ -1,0 +1,44 @@
+/** The whole report of a check: the summary, the counterexamples, and last the commands to go on with. */
+import type { CheckResult, Program } from '../../checker/index.ts'
+import { foundBy } from '../../checker/search/result.ts'
+import { showTrace } from '../../traces/drawing/show.ts'
+import type { Printing } from '../io.ts'
+import { afterCheck, commandLines } from './next-commands.ts'
+import { type CheckRequest, commandText } from './reproduce.ts'
+import { summaryText, verdictText } from './summary.ts'
+import { warningsText } from './warnings.ts'
+
+export interface ReportContext {
+  readonly request: CheckRequest
+  /** Files with the counterexamples, or the witness. */
+  readonly written: readonly string[]
+  readonly minimal: boolean | null
+  readonly printing: Printing
+}
+
+export function reportText(result: CheckResult, instance: Program, { request, written, minimal, printing }: ReportContext): string {
+  const { properties, limit, witness } = result
+  const found = foundBy(result)
+  const parts = [summaryText(result, instance, printing, request.maxViolations)]
+  for (const [i, { trace, part }] of found.entries()) {
+    const number = found.length > 1 ? `counterexample ${i + 1} of ${found.length}\n\n` : ''
+    // Lassos are not minimized.
+    const note = trace.loop === undefined ? minimalNote(minimal) : ''
+    parts.push(`${number}${showTrace(instance.model, { ...trace, part }, printing)}${note}`)
+  }
+  if (request.out !== undefined && found.length === 0)
+    parts.push(`no ${witness === null ? 'counterexample' : 'witness'}, so nothing was written to ${request.out}\n`)
+  if (result.warnings.length > 0) parts.push(warningsText(result.warnings, printing))
+  const violated = Object.values(properties).filter(({ verdict }) => verdict === 'violated')
+  // A witness, or a single counterexample, has said it under its last step.
+  const isSaid = found.length === 1 && (witness !== null || (violated.length === 1 && limit === null))
+  if (!isSaid) parts.push(verdictText(result, printing))
+  const next = afterCheck({ request, isFound: found.length > 0, saved: written[0], html: 'report.html' })
+  const others = written.slice(1).map((file) => ({ what: 'Replay it', command: commandText('replay', [file], []) }))
+  return `${parts.join('\n')}\n${commandLines(found.length === 0 ? next.slice(0, 1) : [...next, ...others])}`
+}
+
+function minimalNote(minimal: boolean | null): string {
+  if (minimal === null) return ''
+  return minimal ? 'minimized: no single step can be removed\n' : 'minimization interrupted: some steps may be unnecessary\n'
+}

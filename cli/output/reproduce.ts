@@ -1,0 +1,75 @@
+/** The complete command that repeats a check. */
+import type { CheckOptions } from '../../checker/index.ts'
+import { visible } from '../../core/text/characters.ts'
+
+export interface CheckRequest extends CheckOptions {
+  /** The model as the user named it. */
+  readonly model: string
+  /** As given: `30s`, `4g`. */
+  readonly time?: string
+  readonly memory?: string
+  readonly minimize?: boolean
+  readonly out?: string
+  /** Judge this table, or all tables where it is `true`. */
+  readonly table?: string | true
+}
+
+/** @param more options that do not change the result */
+export function reproduceCommand(request: CheckRequest, more: readonly CommandOption[] = []): string {
+  const { strategy = 'bfs', seed = 1, table, minimize } = request
+  const randomized = strategy === 'random' || strategy === 'pct'
+  const options: readonly CommandOption[] = [
+    ...modelOptions(request),
+    ['--witness', request.witness],
+    ['--table', table !== true && table],
+    ['--strategy', strategy !== 'bfs' && strategy],
+    ['--seed', randomized && seed],
+    ['--walks', request.walks],
+    ['--bug-depth', request.bugDepth],
+    ['--max-states', request.maxStates],
+    ['--max-depth', request.maxDepth],
+    ['--time', request.time],
+    ['--memory', request.memory],
+    ['--max-violations', request.maxViolations],
+    ['--table', table === true],
+    ['--no-fairness', request.fairness === false],
+    ['--symmetry', request.symmetry],
+    ['--no-symmetry', request.symmetry === false],
+    ['--no-purity-check', request.checkPurity === false],
+    ['--minimize', minimize],
+    ['--no-minimize', minimize === false],
+    ...more,
+  ]
+  return commandText('check', [request.model], options)
+}
+
+/** Which variant of a model it is, and what is checked of it. */
+export function modelOptions({ constants = {}, bugs = [], properties = [] }: CheckOptions): readonly CommandOption[] {
+  return [
+    ...Object.entries(constants).map(([name, value]) => ['--set', `${name}=${String(value)}`] as const),
+    ...bugs.map((bug) => ['--bug', bug] as const),
+    ...properties.map((property) => ['--property', property] as const),
+  ]
+}
+
+/** An option is left out where its value is false or undefined, and stands alone where it is true. */
+export type CommandOption = readonly [flag: string, value: string | number | boolean | undefined]
+
+/** A complete command, as a POSIX shell reads it back. */
+export function commandText(name: string, args: readonly string[], options: readonly CommandOption[]): string {
+  const given = options.flatMap(([flag, value]) =>
+    value === undefined || value === false ? [] : value === true ? [flag] : [flag, `${value}`],
+  )
+  return ['counterpoint', name, ...args, ...given].map(quoted).join(' ')
+}
+
+/** Quotes an argument for a POSIX shell. Control and invisible characters become `$'...'` escapes, so they cannot drive the terminal. */
+export function quoted(argument: string): string {
+  if (/^[\w@%+=:,./-]+$/.test(argument)) return argument
+  if (visible(argument) === argument) return `'${argument.replaceAll("'", "'\\''")}'`
+  // Octal escapes have a fixed maximum length in every shell, and bytes do not depend on the locale.
+  const escapeBytes = (character: string): string =>
+    [...Buffer.from(character)].map((byte) => `\\${byte.toString(8).padStart(3, '0')}`).join('')
+  const characters = [...argument].map((one) => (visible(one) === one ? one.replace(/['\\]/, '\\$&') : escapeBytes(one)))
+  return `$'${characters.join('')}'`
+}

@@ -1,0 +1,232 @@
+/** The result of a check for people: verdicts first, then what was covered, then what it took. */
+import { match, P } from 'ts-pattern'
+import { describeBuiltInChecks, isPlaceholder } from '../../checker/coverage.ts'
+import type { CheckResult, Limit, Model, Program, PropertyResult, Trace, Verdict } from '../../checker/index.ts'
+import { falseText, livenessKinds } from '../../checker/language/properties.ts'
+import { foundBy, statesSeen, toldApart } from '../../checker/search/result.ts'
+import { sortBy } from '../../core/collections.ts'
+import { counted, plural } from '../../core/text/quantities.ts'
+import { printed, type StyledText, span, textWidth, visible, wrap } from '../../core/text/text.ts'
+import { findingText } from '../../traces/document/replay.ts'
+import type { Printing } from '../io.ts'
+import { elapsed, sized } from '../quantities.ts'
+
+export const verdictMarks: Readonly<Record<Verdict, { readonly mark: string; readonly style: 'green' | 'red' | 'yellow' }>> = {
+  holds: { mark: '✓', style: 'green' },
+  violated: { mark: '✗', style: 'red' },
+  inconclusive: { mark: '?', style: 'yellow' },
+}
+
+export const strategyNames: Readonly<Record<CheckResult['strategy'], string>> = {
+  bfs: 'breadth-first search',
+  dfs: 'depth-first search',
+  random: 'random walks',
+  pct: 'PCT walks',
+}
+
+export function titleOf({ name, about }: Pick<Model, 'name' | 'about'>): StyledText {
+  return [span(name, 'bold'), span(about === '' ? '' : `: ${visible(about)}`)]
+}
+
+/** What is about to be checked, printed before the search begins. */
+export function headerText({ model, constants, bugs, fairness }: Program, strategy: string, { width, colour }: Printing): string {
+  const fields: [string, string][] = [
+    [
+      'constants',
+      Object.entries(constants)
+        .map(([name, value]) => `${name}=${value}`)
+        .join(' ') || 'none',
+    ],
+    ...bugs.map((bug): [string, string] => ['bug', `${bug}: ${model.bugs[bug]?.about ?? ''}`]),
+    ...(fairness ? [] : [['fairness', 'ignored'] satisfies [string, string]]),
+    ['strategy', strategy],
+  ]
+  const title = titleOf(model)
+  const rows = fields.map(([name, value]): StyledText => [span(`  ${name.padEnd(11)}`, 'dim'), span(visible(value))])
+  return printed([...wrap(title, { width, indent: 2 }), ...rows.flatMap((row) => wrap(row, { width, indent: 13 }))], colour)
+}
+
+/**
+ * Verdict per property, counts, coverage and costs.
+ * @param violationsMax the violations at which the search stops
+ */
+export function summaryText(result: CheckResult, program: Program, { width, colour }: Printing, violationsMax: number = 1): string {
+  // Lassos are found when everything has been seen.
+  const early = foundBy(result).filter(({ trace }) => trace.loop === undefined)
+  const stopped = result.limit !== null || early.length >= violationsMax
+  const blocks: StyledText[][] = [
+    propertyRows(result, width, stopped && result.limit === null),
+    coverage(result, program, stopped).flatMap((line) => wrap(line, { width, indent: 2 })),
+    actionRows(result, stopped).flatMap((line) => wrap(line, { width, indent: 4 })),
+    slotRows(result).flatMap((line) => wrap(line, { width, indent: 4 })),
+    costs(result).flatMap((line) => wrap(line, { width, indent: 2 })),
+  ]
+  return printed(
+    blocks.filter((block) => block.length > 0).flatMap((block, i) => (i === 0 ? block : [[], ...block])),
+    colour,
+  )
+}
+
+/** Why the whole check has its verdict. */
+export function whyText(result: CheckResult): string {
+  const names = Object.entries(result.properties).flatMap(([name, { verdict }]) => (verdict === 'violated' ? [name] : []))
+  const held = describeBuiltInChecks(result) ?? (result.unchecked.length === 0 ? 'every property holds' : 'every checked property holds')
+  const [seen, orbits] = [statesSeen(result), result.symmetry === null ? '' : `, as ${plural(result.symmetry.orbits, 'orbit')}`]
+  const apart = toldApart(result)
+  const why = match(result)
+    .with({ verdict: 'holds', witness: P.string }, ({ witness }) => `${witness} has a witness; ${plural(seen, 'state')} explored${orbits}`)
+    .with({ verdict: 'holds', outside: 0 }, () => `${held}; all ${plural(seen, 'reachable state')}${apart} explored${orbits}`)
+    .with({ verdict: 'holds' }, ({ properties }) => {
+      const ignores = Object.values(properties).some(({ kind, message }) => isLiveness(kind) && message !== null)
+      const within = `${held}; all ${plural(seen, 'state')} within the boundary${apart} explored${orbits}`
+      return ignores ? `${within}; executions that leave it are ignored` : within
+    })
+    .with({ verdict: 'violated' }, () => names.join(', '))
+    .with({ verdict: 'inconclusive', reason: P.string }, ({ reason }) => `${reason}; ${plural(seen, 'state')} explored${orbits}`)
+    .otherwise(
+      ({ limit }) =>
+        `${limit === null ? 'some properties are undecided' : limitReasons[limit](result)}; no violation in the ${plural(seen, 'state')} explored${orbits}`,
+    )
+  return result.limit === 'interrupted' && result.verdict === 'violated' ? `${why} (interrupted)` : why
+}
+
+/** The verdict of the whole check in a sentence. */
+export function verdictText(result: CheckResult, { width, colour }: Printing): string {
+  const { mark, style } = verdictMarks[result.verdict]
+  return printed(wrap([span(`${mark} ${result.verdict}`, ['bold', style]), span(`: ${whyText(result)}`)], { width, indent: 2 }), colour)
+}
+
+const limitReasons: Readonly<Record<Limit, (result: CheckResult) => string>> = {
+  states: () => 'state limit reached',
+  depth: ({ depth }) => `paths were truncated at the depth limit (depth ${depth} reached)`,
+  time: () => 'time limit reached',
+  memory: () => 'memory limit reached',
+  walks: ({ walks }) => `${plural(walks ?? 0, 'random walk')} cannot prove a property`,
+  interrupted: () => 'interrupted',
+}
+
+/** @param isEarly whether the search stopped at a violation: what it has not decided then takes a line */
+function propertyRows({ properties, unchecked }: CheckResult, width: number, isEarly: boolean): StyledText[] {
+  const shown = Object.entries(properties).filter(([name, property]) => !isPlaceholder(name, property))
+  const undecided = shown.filter(([, { verdict }]) => verdict === 'inconclusive').length
+  const isFolded = isEarly && undecided > 1
+  const names = shown.map(([name]) => name)
+  const column = Math.min(Math.max(0, ...names.map(textWidth)), 28)
+  const others = unchecked.length === 0 ? [] : wrap([span(visible(`not checked: ${unchecked.join(', ')}`), 'yellow')], { width, indent: 2 })
+  const rows = shown.flatMap(([name, property]) => {
+    if (isFolded && property.verdict === 'inconclusive') return []
+    const { mark, style } = verdictMarks[property.verdict]
+    const sentence = [property.sentence, outcome(name, property)].filter((part) => part !== '').join(' ')
+    const row: StyledText = [
+      span(`${mark} ${name.padEnd(column)}  `, style),
+      span(property.verdict.padEnd(12), ['bold', style]),
+      span(`  ${visible(sentence)}`),
+    ]
+    const hanging = column + 18
+    return wrap(row, { width, indent: width - hanging >= 32 ? hanging : 4 })
+  })
+  const left = isFolded ? [[span(`? ${undecided} not decided: the search stopped at the violation`, 'yellow')]] : []
+  return [...rows, ...left, ...others]
+}
+
+function outcome(name: string, property: PropertyResult): string {
+  const { kind, verdict, depth, part, message, trace } = property
+  if (isLiveness(kind)) {
+    if (message === null) return ''
+    return trace === null ? `(${message})` : `(${lassoText(trace)}: ${message})`
+  }
+  if (kind === 'sometimes' && verdict === 'holds') return `(witness at depth ${depth})`
+  if (kind === 'sometimes') return `(${message ?? 'no witness so far'})`
+  if (verdict === 'violated' && part === null && message === falseText(property.sentence)) return `(depth ${depth})`
+  return verdict === 'violated' ? `(depth ${depth}: ${findingText({ property: name, part, message: message ?? '' })})` : ''
+}
+
+function isLiveness(kind: PropertyResult['kind']): boolean {
+  return livenessKinds.some((known) => known === kind)
+}
+
+function coverage(result: CheckResult, program: Program, stopped: boolean): StyledText[] {
+  const { strategy, symmetry, generated, depth, levels, terminal, outside, walks, limit } = result
+  const lines: string[] = []
+  const walked = walks === null ? '' : ` in ${plural(walks, 'walk')}`
+  const states = `${symmetry === null ? '' : `${plural(symmetry.orbits, 'orbit')} of `}${plural(statesSeen(result), 'distinct state')}`
+  lines.push(`${states}${walked}, ${counted(generated)} generated, depth ${counted(depth)}`)
+  if (result.alikeBy !== null) lines.push(`states that ${result.alikeBy} does not tell apart count as one, and the first is explored`)
+  if (symmetry !== null) lines.push('all other counts are of the one state of each orbit that was explored')
+  if (limit !== null && strategy === 'bfs' && levels.length > 0)
+    lines.push(`all states up to depth ${counted(Math.max(levels.length - 1, 0))} were explored`)
+  if (levels.length > 0) lines.push(`${symmetry === null ? 'states' : 'orbits'} per depth: ${levelsText(levels)}`)
+  if (program.model.spec.done !== undefined) lines.push(plural(terminal, 'terminal state'))
+  else if (terminal > 0) {
+    const why = program.tlc === null ? 'the model declares no `done`' : 'the configuration does not ask for it'
+    lines.push(`${plural(terminal, 'terminal state')}, not checked for deadlock: ${why}`)
+  }
+  if (outside > 0) lines.push(`${plural(outside, 'successor')} outside the boundary, not explored`)
+  if (result.growing.length > 0)
+    lines.push(
+      `still growing: ${result.growing.slice(0, 3).join(', ')}; if this never ends, ${program.tlc === null ? 'add a `boundary` to the model' : 'limit it by a CONSTRAINT'}`,
+    )
+  if (limit === null && stopped)
+    lines.push(`partial counts: the search stopped at the ${result.witness === null ? 'violation' : 'witness'}`)
+  return lines.map((line) => [span(line)])
+}
+
+function lassoText({ steps, loop = 0 }: Trace): string {
+  const [stem, round] = [plural(loop, 'step'), plural(steps.length - loop, 'step')]
+  return loop === steps.length ? `${stem}, then stuttering forever` : `${stem}, then ${round} repeated forever`
+}
+
+/** All of them where they are few, else the first and the last. */
+function levelsText(levels: readonly number[]): string {
+  const texts = levels.map(counted)
+  return (texts.length <= 60 ? texts : [...texts.slice(0, 40), '...', ...texts.slice(-15)]).join(' ')
+}
+
+/** One row per action; what was never enabled stands out. */
+function actionRows({ actions, ineffective }: CheckResult, stopped: boolean): StyledText[] {
+  const rows = Object.entries(actions).map(([name, { taken, enabled }]) => [name, counted(taken), counted(enabled)] as const)
+  const never = stopped ? 'not enabled so far' : 'never enabled'
+  return table(['action', 'taken', 'enabled in states'], rows, (i) => {
+    const name = rows[i]?.[0] ?? ''
+    return actions[name]?.enabled === 0 ? never : ineffective.includes(name) ? 'never changed the state' : ''
+  })
+}
+
+function slotRows({ slots }: CheckResult): StyledText[] {
+  const sorted = sortBy(Object.entries(slots), ([, values]) => -values)
+  return table(
+    ['slot', 'distinct values'],
+    sorted.map(([name, values]) => [name, counted(values)] as const),
+    () => '',
+  )
+}
+
+/** First column to the left, the others to the right, and a remark behind. */
+function table(head: readonly string[], rows: readonly (readonly string[])[], remark: (row: number) => string): StyledText[] {
+  const widths = head.map((title, column) => Math.max(textWidth(title), ...rows.map((row) => textWidth(row[column] ?? ''))))
+  const line = (cells: readonly string[]): string =>
+    cells.map((cell, column) => (column === 0 ? cell.padEnd(widths[column] ?? 0) : cell.padStart(widths[column] ?? 0))).join('  ')
+  if (rows.length === 0) return []
+  return [
+    [span(line(head), 'dim')],
+    ...rows.map((row, i) => [span(visible(line(row))), ...(remark(i) === '' ? [] : [span(`  ${remark(i)}`, 'yellow')])]),
+  ]
+}
+
+function costs({
+  workers,
+  seconds,
+  statesPerSecond,
+  bytesPerState,
+  stateBytes,
+  memoBytes,
+  modelRuns,
+  guarantee,
+}: CheckResult): StyledText[] {
+  const speed = `${elapsed(seconds)}${workers > 1 ? ` with ${workers} workers` : ''}, ${counted(statesPerSecond)} states/s, ${bytesPerState.toFixed(1)} bytes/state`
+  const memory = `states ${sized(stateBytes)}, memo ${sized(memoBytes)}`
+  return [
+    [span(`${speed} (${memory}); the model's functions ran ${counted(modelRuns)} times`)],
+    ...(guarantee === null ? [] : [[span('guarantee: ', 'bold'), span(guarantee.explanation)]]),
+  ]
+}

@@ -1,0 +1,153 @@
+/** A model's table for people: words under headings, as wide as the terminal; and the same in Markdown. */
+import type { TableCell, TableResult } from '../../checker/index.ts'
+import { groupBy } from '../../core/collections.ts'
+import { plural } from '../../core/text/quantities.ts'
+import { printed, type Style, type StyledText, span, textWidth, visible, wrap } from '../../core/text/text.ts'
+import type { Printing } from '../io.ts'
+import { elapsed } from '../quantities.ts'
+import { reproduceCommand } from './reproduce.ts'
+import { verdictMarks } from './summary.ts'
+
+/** The table, what its columns ask, and whether each cell says what it should. */
+export function tableText(result: TableResult, modelName: string, { width, colour }: Printing): string {
+  const { model, table, about, source, columns, cells, searches, distinct, seconds } = result
+  const title = wrap([span(`${model}, ${table}`, 'bold'), span(`: ${visible(about)}`)], { width, indent: 2 })
+  const from = source === '' ? [] : wrap([span('  source  ', 'dim'), span(visible(source))], { width, indent: 10 })
+  const margin = Math.min(Math.max(...columns.map(({ name }) => textWidth(visible(name)))), 24) + gap
+  const legend = columns.flatMap(({ name, property, sentence }) =>
+    wrap([span(`${visible(name).padEnd(margin - gap)}${' '.repeat(gap)}`, 'dim'), span(`${property}: ${visible(sentence)}`)], {
+      width,
+      indent: margin,
+    }),
+  )
+  const searched = `${plural(searches, 'search', 'searches')} of ${plural(distinct, 'state')}`
+  const cost = wrap([span(`${plural(cells.length, 'cell')} by ${searched}, ${elapsed(seconds)}`)], { width, indent: 2 })
+  const lines = [...title, ...from, [], ...grid(result, width), [], ...legend, [], ...cost, [], ...verdict(result, modelName, width)]
+  return printed(lines, colour)
+}
+
+export function tableMarkdown({ rows, columns, cells }: TableResult): string {
+  const line = (texts: readonly string[]): string => `| ${texts.map(escapeMarkdown).join(' | ')} |`
+  const head = [line(['', ...columns.map(({ name }) => name)]), `|${'---|'.repeat(columns.length + 1)}`]
+  const body = rows.map((row) => line([row.name, ...columns.map((column) => wordOf(cellAt(cells, row.name, column.name)).text)]))
+  return `${[...head, ...body].join('\n')}\n`
+}
+
+/** Escapes the characters that have a meaning within a line of GitHub Flavored Markdown. Line breaks become visible escapes. */
+function escapeMarkdown(text: string): string {
+  return visible(text).replace(/[\\`*_[\]<>&|~$]/g, '\\$&')
+}
+
+interface Word {
+  readonly text: string
+  readonly style?: Style
+}
+
+function cellAt(cells: Grid['cells'], row: string, column: string): Grid['cells'][number] | undefined {
+  return cells.find((cell) => cell.row === row && cell.column === column)
+}
+
+/** What differs from what is expected stands out, also without colour. */
+function wordOf(cell: Grid['cells'][number] | undefined): Word {
+  if (cell === undefined) return { text: '-', style: 'dim' }
+  if (cell.word === null) return { text: `${verdictMarks.inconclusive.mark} ${cell.verdict}`, style: verdictMarks.inconclusive.style }
+  if (cell.expected !== null && cell.word !== cell.expected)
+    return { text: `${verdictMarks.violated.mark} ${visible(cell.word)}`, style: ['bold', 'red'] }
+  return { text: visible(cell.word) }
+}
+
+const gap = 2
+
+export interface Grid {
+  readonly rows: readonly { readonly name: string }[]
+  readonly columns: readonly { readonly name: string }[]
+  readonly cells: readonly Pick<TableCell, 'row' | 'column' | 'word' | 'expected' | 'verdict'>[]
+}
+
+/** Side by side as many columns as fit, the others below; what is too wide for its column is broken at its spaces. */
+export function grid({ rows, columns, cells }: Grid, width: number): StyledText[] {
+  const headings = rows.map(({ name }) => visible(name))
+  const margin = Math.min(Math.max(...headings.map(textWidth)), Math.floor(0.4 * width))
+  const words = columns.map(({ name }) => [
+    { text: visible(name), style: 'dim' } satisfies Word,
+    ...rows.map((row) => wordOf(cellAt(cells, row.name, name))),
+  ])
+  const narrowest = words.map((column) => Math.max(...column.flatMap(({ text }) => text.split(' ').map(textWidth))))
+  const widest = words.map((column) => Math.max(...column.map(({ text }) => textWidth(text))))
+  const room = width - margin
+  const blocks: number[][] = []
+  const needs = widest.reduce((sum, each) => sum + gap + each, 0) <= room ? widest : narrowest
+  for (const i of columns.keys()) {
+    const block = blocks.at(-1)
+    const taken = block?.reduce((sum, each) => sum + gap + (needs[each] ?? 0), gap + (needs[i] ?? 0)) ?? Number.POSITIVE_INFINITY
+    if (block === undefined || taken > room) blocks.push([i])
+    else block.push(i)
+  }
+  return blocks.flatMap((block, at) => {
+    const fitted = block.map((i) => Math.max(1, Math.min(needs[i] ?? 1, room - gap)))
+    const lines = ['', ...headings].flatMap((heading, row) =>
+      sideBySide([{ text: heading }, ...block.map((i) => words[i]?.[row] ?? { text: '' })], [margin, ...fitted]),
+    )
+    return at === 0 ? lines : [[], ...lines]
+  })
+}
+
+function sideBySide(texts: readonly Word[], widths: readonly number[]): StyledText[] {
+  const columns = texts.map(({ text, style }, i) => wrap([span(text, style)], { width: widths[i] ?? 1 }))
+  const height = Math.max(...columns.map((lines) => lines.length))
+  return Array.from({ length: height }, (_, at) =>
+    columns.flatMap((lines, i): StyledText => {
+      const line = lines[at] ?? []
+      const used = line.reduce((sum, { text }) => sum + textWidth(text), 0)
+      return [...line, span(' '.repeat((widths[i] ?? 0) - used + gap))]
+    }),
+  )
+}
+
+function verdict({ verdict: found, cells }: TableResult, modelName: string, width: number): StyledText[] {
+  const { mark, style } = verdictMarks[found]
+  const wrong = cells.filter(({ word, expected }) => word !== null && expected !== null && word !== expected)
+  const free = cells.filter(({ expected }) => expected === null)
+  const open = cells.filter(({ word }) => word === null)
+  const problems = [...wrong.flatMap((cell) => difference(cell, modelName, width)), ...doubts(open, width)]
+  const of = plural(cells.length, 'cell')
+  const sum = [
+    ...(wrong.length > 0 ? [`${wrong.length} of ${of} not as expected`] : []),
+    ...(open.length > 0 ? [`${open.length} of ${of} uncertain`] : []),
+    ...(free.length > 0 ? [`${free.length} of ${of} compared with nothing: add their rows to \`expect\``] : []),
+  ]
+  const why = sum.length > 0 ? sum.join(', ') : `${of} as expected`
+  const line = wrap([span(`${mark} ${found}`, ['bold', style]), span(`: ${why}`)], { width, indent: 2 })
+  return problems.length === 0 ? line : [...problems, [], ...line]
+}
+
+/** With the commands that show how the cell came about. */
+function difference(cell: TableCell, model: string, width: number): StyledText[] {
+  const { word, expected, property, checks } = cell
+  return [
+    ...wrap([span(`${place(cell)}: expected ${visible(expected ?? '')}, got ${visible(word ?? '')}`)], { width, indent: 2 }),
+    ...checks.map(({ constants, bugs }): StyledText => {
+      const command = reproduceCommand({ model, constants, bugs, properties: [property] })
+      return [span(`  reproduce: ${command}`, 'dim')]
+    }),
+  ]
+}
+
+/** Cells of which nothing is certain, by row, for each reason. */
+function doubts(open: readonly TableCell[], width: number): StyledText[] {
+  const reason = ({ checks }: TableCell): string => {
+    const limits = [...new Set(checks.flatMap(({ limit }) => limit ?? []))]
+    if (limits.length === 0) return visible(checks.find(({ verdict }) => verdict === 'inconclusive')?.message ?? 'undecided')
+    return limits.includes('interrupted') ? 'interrupted' : `limit reached: ${limits.join(' and ')}`
+  }
+  return Object.entries(groupBy(open, reason)).flatMap(([why, cells]) => {
+    const rows = Object.entries(groupBy(cells, ({ row }) => row)).map(
+      ([row, of]) => `${visible(row)} (${of.map(({ column }) => visible(column)).join(', ')})`,
+    )
+    return wrap([span(`${why}: ${rows.join('; ')}`)], { width, indent: 2 })
+  })
+}
+
+function place({ row, column }: TableCell): string {
+  return `row "${visible(row)}", column "${visible(column)}"`
+}

@@ -1,0 +1,10 @@
+import { printed, span, visible, wrap } from '../../core/text/text.ts'
+import type { Printing } from '../io.ts'
+
+/** Formats the `warnings` of a result, one `warning: ...` paragraph each. Returns an empty string if there are none. */
+export function warningsText(warnings: readonly string[], { width, colour }: Printing): string {
+  const lines = warnings.flatMap((warning) =>
+    wrap([span('warning:', ['bold', 'yellow']), span(` ${visible(warning)}`)], { width, indent: 2 }),
+  )
+  return lines.length === 0 ? '' : printed(lines, colour)
+}

@@ -1,0 +1,30 @@
+/** Events as Jepsen writes them in JSON: objects in one array, or one after another, usually one a line. */
+import { isEventField } from '../../properties/history.ts'
+import type { Value } from '../../properties/index.ts'
+import { arrayItems, type JsonReader, jsonItems } from './json.ts'
+import { noteOther, type RawEvent, rawEvent } from './raw-event.ts'
+import type { TextSource } from './text-source.ts'
+
+export function jepsenJsonEvents(source: TextSource): Generator<RawEvent, void, undefined> {
+  return jsonItems(source, 'event', readEvent)
+}
+
+/** The events of an array whose opening bracket has been read; reads the closing one too. */
+export function arrayEvents(reader: JsonReader): Generator<RawEvent, void, undefined> {
+  return arrayItems(reader, 'event', readEvent)
+}
+
+function readEvent(reader: JsonReader): RawEvent {
+  if (reader.code() !== 123) reader.unexpected('an event such as {"process": 0, "type": "invoke", "f": "read"}')
+  const event = rawEvent(reader.source.locate(reader.source.at), reader.source.column)
+  const object = reader.value() as { readonly [key: string]: Value }
+  event.process = object['process']
+  event.type = object['type']
+  event.f = object['f']
+  event.value = object['value']
+  event.time = object['time']
+  event.key = object['key']
+  event.index = object['index']
+  for (const name in object) if (name === 'observed' || !isEventField(name)) noteOther(event, name, object[name] as Value)
+  return event
+}

@@ -1,0 +1,139 @@
+/**
+ * Events in the log of a Jepsen run, such as `INFO  jepsen.util - 3\t:invoke\t:write\t4`, and in its history.txt. An event is
+ * recognized by its process, type and operation: what stands before them differs between versions of Jepsen.
+ */
+import { stripVTControlCharacters } from 'node:util'
+import { isHistoryError } from '../../core/history-error.ts'
+import type { Value } from '../../properties/index.ts'
+import { EdnReader } from './edn.ts'
+import { formats } from './formats.ts'
+import { noteOther, type RawEvent, rawEvent } from './raw-event.ts'
+import { quoted, TextSource } from './text-source.ts'
+
+/**
+ * Process, type and operation, and the space before the value. Between tabs, as Jepsen writes them, an unknown type is an error and not part
+ * of a message. `:type` is no process: maps in messages begin with it.
+ */
+const eventHead =
+  /((?<![\w:.+[-])-?\d+|(?<!\S):(?!type\b)[\w.-]+|(?<!\S)(?=[\w.@-]*[a-z])[\w.@-]+(?=\t:\w+\t:|[ \t]+:(?:invoke|ok|fail|info)[ \t]+:))[ \t]+:(invoke|ok|fail|info|(?<=\t:)\w+(?=\t))[ \t]+:([^\s,]+)(?![^ \t])[ \t]*/g
+
+/** What may be meant as a type and an operation; one of them at least is a keyword. */
+const typeAndOperation =
+  /(?<!\S)(?:(?::[ \t]*(?:[iI][nN][vV]|[oO][kK]|[fF][aA][iI][lL]|[iI][nN][fF][oO])\w*)[ \t]+:?|(?:invoke|ok|fail|info)[ \t]+:)([^\s:,]+)(?!\S)/g
+
+/** Behind a value: another one, and not the error that may follow. */
+const anotherValue = /^[ \t]+(?:-?\d[\d.]*|nil|true|false)(?!\S)/
+const severalWords = /^(?!(?:nil|true|false)\b)[a-zA-Z][\w.-]*[ \t]+[\w-]/
+
+export function isLogEvent(line: string): boolean {
+  return stripVTControlCharacters(line).search(eventHead) >= 0
+}
+
+/** The model of a log by its first events: that of most of Jepsen's logs, or `null` if they are of another workload. */
+export function modelOfLog(head: string): string | null {
+  const operations = [...head.matchAll(eventHead)].filter(([, process]) => !process?.startsWith(':'))
+  const isRegister = operations.every(
+    ({ 0: text, 3: f = '', index }) => /^(?:read|write|cas)$/.test(f) && !head.startsWith('[[', index + text.length),
+  )
+  return isRegister && operations.some(([, , , f]) => f !== 'read') ? 'cas-register' : null
+}
+
+export function* jepsenLogEvents(source: TextSource): Generator<RawEvent, void, undefined> {
+  const log = new LogReader(source)
+  let hasEvents = false
+  for (let line = source.nextLine(); line !== null; line = source.nextLine()) {
+    const { events, isWhole } = log.read(line)
+    if (!isWhole) source.setAside(line)
+    hasEvents ||= events.length > 0
+    yield* events
+  }
+  if (!hasEvents)
+    throw source.refuse(1, 1, `found no event in ${source.lineNumber} lines, expected lines such as ${formats['jepsen-log'].looksLike}`)
+}
+
+class LogReader {
+  readonly #source: TextSource
+  /** Some event before this one has no value. Jepsen writes all of them, also nil. */
+  #omitsValues = false
+  /** Processes whose last call has the value nil, so that its return has what it read. */
+  readonly #reading = new Set<Value>()
+  readonly #operations = new Set<string | undefined>()
+
+  constructor(source: TextSource) {
+    this.#source = source
+  }
+
+  /** The events of a line, usually one; `isWhole` is false if there is none, or the line was cut off. */
+  read(coloured: string): { readonly events: readonly RawEvent[]; readonly isWhole: boolean } {
+    const line = coloured.includes('\u001b') ? stripVTControlCharacters(coloured) : coloured
+    const events: RawEvent[] = []
+    eventHead.lastIndex = 0
+    for (let match = eventHead.exec(line); match !== null; match = eventHead.exec(line)) {
+      const [, process = '', type, f] = match
+      const event = rawEvent(this.#source.lineNumber, 1)
+      event.process = /^-?\d+$/.test(process) ? Number(process) : process.replace(/^:/, '')
+      event.type = type
+      event.f = f
+      const end = this.#readValue(event, line, eventHead.lastIndex)
+      if (end === null) return { events, isWhole: false }
+      events.push(event)
+      this.#operations.add(f)
+      eventHead.lastIndex = end
+    }
+    if (events.length === 0) this.#requireNoEvent(line)
+    return { events, isWhole: events.length > 0 }
+  }
+
+  /** A line is a damaged event, and no message, where a type stands before an operation that others have. */
+  #requireNoEvent(line: string): void {
+    for (const { 0: found, 1: f, index } of line.matchAll(typeAndOperation))
+      if (this.#operations.has(f))
+        throw this.#source.refuse(
+          this.#source.lineNumber,
+          index + 1,
+          `found ${quoted(found)}, expected an event such as 0 :invoke :write 1; correct the line, or begin it with # if it is none`,
+        )
+  }
+
+  /** Returns the offset behind the value; `null` if the line was cut off before its end. */
+  #readValue(event: RawEvent, line: string, start: number): number | null {
+    const { process, type } = event
+    const text = line.slice(start)
+    if (text === '') {
+      if ((type === 'ok' && this.#reading.has(process as Value)) || (this.#source.isCutOff && !this.#omitsValues)) return null
+      this.#omitsValues = true
+      return line.length
+    }
+    if (type === 'invoke' && text.trimEnd() === 'nil') this.#reading.add(process as Value)
+    else this.#reading.delete(process as Value)
+    if (text === 'nil' || /^\d{1,15}$/.test(text)) {
+      event.value = text === 'nil' ? null : Number(text)
+      return line.length
+    }
+    // An error may follow the value. What the nemesis says is not always EDN, and stays text.
+    const reader = new EdnReader(TextSource.part(text, this.#source.file, event.line, start + 1))
+    try {
+      event.value = reader.element(() => reader.value())
+    } catch (error) {
+      if (!isHistoryError(error)) throw error
+      if (typeof process !== 'string') {
+        if (this.#source.isCutOff) return null
+        throw error
+      }
+      event.value = text
+      return line.length
+    }
+    const rest = text.slice(reader.pos)
+    if (rest !== '' && type !== 'info' && (anotherValue.test(rest) || severalWords.test(text)) && !isLogEvent(rest))
+      throw this.#source.refuse(
+        event.line,
+        start + 1,
+        `found ${quoted(text)}, expected one value; put several into brackets, or a text into quotes`,
+      )
+    const trailing = rest.trim()
+    // Jepsen prints the error after the value. After an ok, the text may be any other output of the logger.
+    if (trailing !== '' && !isLogEvent(rest))
+      noteOther(event, type === 'ok' && !trailing.startsWith(':') ? 'text after the value' : 'error', trailing)
+    return typeof process === 'string' ? line.length : start + reader.pos
+  }
+}

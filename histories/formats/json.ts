@@ -1,0 +1,270 @@
+/**
+ * Reads JSON one value at a time: a scanner finds the end of the value, JSON.parse reads its text. A reader of our own
+ * takes over where that would lose digits of an integer, and where the text is wrong, to say at which place.
+ */
+import type { Value } from '../../properties/index.ts'
+import { nestingMax } from './edn.ts'
+import { quoted, type TextSource } from './text-source.ts'
+
+const quote = 34
+const backslash = 92
+
+export class JsonReader {
+  readonly source: TextSource
+  /** Of the value whose end was found last: how many objects it has, and how many keys these have in all. */
+  #objects = 0
+  #keys = 0
+
+  constructor(source: TextSource) {
+    this.source = source
+  }
+
+  /** The code of the next character behind whitespace; -1 at the end of the file. */
+  code(): number {
+    const { source } = this
+    for (;;) {
+      while (source.at < source.text.length) {
+        const code = source.text.charCodeAt(source.at)
+        if (code !== 32 && code !== 10 && code !== 13 && code !== 9) return code
+        source.at++
+      }
+      if (source.ended) return -1
+      source.fill()
+    }
+  }
+
+  /** Moves past the next character if it is this one. */
+  take(character: string): boolean {
+    if (this.code() !== character.charCodeAt(0)) return false
+    this.source.at++
+    return true
+  }
+
+  /** Reads the value that stands here, whole. */
+  value(): Value {
+    if (this.code() < 0) this.unexpected('a value')
+    const length = Math.max(1, this.#length())
+    const { source } = this
+    const text = source.text.slice(source.at, source.at + length)
+    const value = /\d{16}|\de\+?\d{3}/i.test(text) ? this.#exact(text) : this.#parse(text)
+    source.at += length
+    return value
+  }
+
+  /** @throws HistoryError that says what stands here and what should */
+  unexpected(expected: string): never {
+    if (this.code() < 0) this.source.fail(this.source.at, `the file ends, expected ${expected}; it may be truncated`)
+    const found = /^(?:[\w.+-]+|.)/s.exec(this.source.text.slice(this.source.at, this.source.at + 60))?.[0] ?? ''
+    this.source.fail(this.source.at, `found ${quoted(found)}, expected ${expected}`)
+  }
+
+  #parse(text: string): Value {
+    try {
+      const value = JSON.parse(text) as Value
+      // Of a key that is there twice, JSON.parse keeps the last value only.
+      if (this.#objects === 0 || keysIn(value, this.#objects === 1) === this.#keys) return value
+    } catch {
+      // The other reader says what is wrong.
+    }
+    return this.#exact(text)
+  }
+
+  #exact(text: string): Value {
+    const { source } = this
+    return parseJson(text, (offset, message) => source.fail(source.at + offset, message))
+  }
+
+  /** How long the value is that starts here; malformed text is cut where that shows. */
+  #length(): number {
+    const { source } = this
+    let depth = 0
+    let inString = false
+    this.#objects = 0
+    this.#keys = 0
+    for (let length = 0; ; ) {
+      const { text, at } = source
+      for (let offset = at + length; offset < text.length; offset++) {
+        const code = text.charCodeAt(offset)
+        if (inString) {
+          if (code === backslash) offset++
+          else if (code === quote) {
+            inString = false
+            length = offset + 1 - at
+            if (depth === 0) return length
+          }
+          continue
+        }
+        switch (code) {
+          case quote:
+            inString = true
+            break
+          case 58:
+            this.#keys++
+            break
+          case 91:
+          case 123:
+            if (code === 123) this.#objects++
+            // Something opens where nothing can: what stands before has lost its end, and the rest of the file is not part of it.
+            if (++depth > nestingMax || (offset > at && !mayOpen(text, offset))) return offset + 1 - at
+            break
+          case 93:
+          case 125:
+            if (--depth <= 0) return offset + (depth < 0 ? 0 : 1) - at
+            break
+          case 44:
+          case 32:
+          case 10:
+          case 13:
+            if (depth === 0) return offset - at
+            break
+        }
+        length = offset + 1 - at
+      }
+      // A string that the window cuts is scanned again, from its start.
+      if (source.ended) return text.length - at
+      source.fill()
+    }
+  }
+}
+
+/**
+ * What is in a file: items in one array, or one after another.
+ * @param what errors call an item
+ */
+export function* jsonItems<T>(source: TextSource, what: string, read: (reader: JsonReader) => T): Generator<T, void, undefined> {
+  const reader = new JsonReader(source)
+  if (reader.take('[')) {
+    yield* arrayItems(reader, what, read)
+    if (reader.code() >= 0) reader.unexpected('nothing after the end of the array')
+    return
+  }
+  while (reader.code() >= 0) yield read(reader)
+}
+
+/** The items of an array whose opening bracket has been read; reads the closing one too. */
+export function* arrayItems<T>(reader: JsonReader, what: string, read: (reader: JsonReader) => T): Generator<T, void, undefined> {
+  if (reader.take(']')) return
+  for (;;) {
+    yield read(reader)
+    if (reader.take(']')) return
+    if (!reader.take(',')) reader.unexpected(`] or , and another ${what}`)
+  }
+}
+
+/** How many keys all objects in a value have. */
+function keysIn(value: Value, isAlone: boolean): number {
+  if (typeof value !== 'object' || value === null) return 0
+  const members = Object.values(value)
+  const own = Array.isArray(value) ? 0 : members.length
+  return isAlone && own > 0 ? own : members.reduce<number>((sum, member) => sum + keysIn(member as Value, isAlone), own)
+}
+
+/** Whether the last character before an opening bracket is one that it can follow. */
+function mayOpen(text: string, offset: number): boolean {
+  for (let at = offset - 1; at >= 0; at--) {
+    const code = text.charCodeAt(at)
+    if (code > 32) return code === 44 || code === 58 || code === 91
+  }
+  return true
+}
+
+/**
+ * Reads one JSON value with every digit of its integers: those beyond 2^53 become bigints.
+ * @param fail is told the offset of what is wrong
+ */
+export function parseJson(text: string, fail: (offset: number, message: string) => never): Value {
+  const token = /[ \t\r\n]*(?:([{}[\],:])|("[^"\\]*(?:\\.[^"\\]*)*")|([^\s{}[\],:"]+)|$|)/sy
+  let start = 0
+  let mark = ''
+  let depth = 0
+  advance()
+  const result = value()
+  if (mark !== '') unexpected('the end of the value')
+  return result
+
+  function advance(): void {
+    const at = token.lastIndex
+    const match = token.exec(text)
+    mark = match?.[1] ?? match?.[2] ?? match?.[3] ?? ''
+    start = match === null ? at : token.lastIndex - mark.length
+    if (mark === '' && start < text.length) fail(start, 'the string that starts here has no end, expected "; it may be truncated')
+  }
+
+  function value(): Value {
+    if (mark === '[') return nested(list)
+    if (mark === '{') return nested(record)
+    if (mark.startsWith('"')) return string()
+    const read = scalar(mark) ?? unexpected('a value')
+    advance()
+    return read.value
+  }
+
+  function nested(read: () => Value): Value {
+    if (++depth > nestingMax) fail(start, `found values nested more than ${nestingMax} levels deep, expected plain data`)
+    advance()
+    const members = read()
+    advance()
+    depth--
+    return members
+  }
+
+  function list(): Value {
+    const members: Value[] = []
+    while (mark !== ']') {
+      if (members.length > 0) skip(',', '] or ,')
+      members.push(value())
+    }
+    return members
+  }
+
+  function record(): Value {
+    const members: { [key: string]: Value } = {}
+    for (let first = true; mark !== '}'; first = false) {
+      if (!first) skip(',', '} or ,')
+      if (!mark.startsWith('"')) unexpected('a key in double quotes')
+      const at = start
+      const key = string()
+      if (Object.hasOwn(members, key)) fail(at, `found ${quoted(key)} twice in one object; remove one`)
+      skip(':', ':')
+      Object.defineProperty(members, key, { value: value(), writable: true, enumerable: true, configurable: true })
+    }
+    return members
+  }
+
+  function string(): string {
+    const [at, literal] = [start, mark]
+    advance()
+    try {
+      return JSON.parse(literal) as string
+    } catch {
+      return fail(at, `found the string ${quoted(literal)}, expected one without line breaks and unknown escapes`)
+    }
+  }
+
+  function skip(character: string, expected: string): void {
+    if (mark !== character) unexpected(expected)
+    advance()
+  }
+
+  function unexpected(expected: string): never {
+    return fail(
+      start,
+      mark === '' ? `the text ends, expected ${expected}; it may be truncated` : `found ${quoted(mark)}, expected ${expected}`,
+    )
+  }
+}
+
+/** A number or a word of JSON; `null` where it is neither. */
+function scalar(text: string): { readonly value: Value } | null {
+  if (/^-?(?:0|[1-9]\d*)$/.test(text)) {
+    const value = Number(text)
+    return { value: Number.isSafeInteger(value) ? value : BigInt(text) }
+  }
+  try {
+    const value = JSON.parse(text) as Value
+    // `1e999` is JSON, but no number is as large.
+    return typeof value === 'number' && !Number.isFinite(value) ? null : { value }
+  } catch {
+    return null
+  }
+}

@@ -1,0 +1,80 @@
+/**
+ * Collects what the readers of one history could not use or had to interpret. Every field is used, known to be irrelevant, or
+ * reported here.
+ */
+import type { Value } from '../../properties/index.ts'
+import { describeIgnoredFields } from '../../properties/verify.ts'
+
+/** A part of a file with two plausible meanings. The history is checked under both, and gets a verdict only if they agree. */
+export interface Ambiguity {
+  readonly id: string
+  /** Where it first occurs, as `file:line`. */
+  readonly place: string
+  /** The two meanings, naming the field. */
+  readonly question: string
+  readonly remedy: string
+  /** The verdict that the alternative meaning can overturn. */
+  readonly threatens: 'holds' | 'violated' | 'both'
+  /** It concerns whether a failure was observed, which matters only if the reading treats failures as observed. */
+  readonly isAboutObservedFailure?: true
+}
+
+export interface ReadContext {
+  /** The ids of the ambiguities to read with their alternative meaning. */
+  readonly alternatives?: ReadonlySet<string>
+  /** The initial state, if the user gave it. */
+  readonly initial?: Value | undefined
+  /** The user's own specification interprets results, so readers must pass them on unchanged. */
+  readonly hasCustomSpec?: boolean
+}
+
+/** Bounds memory if every event has new field names. */
+const notesLimit = 100
+
+export class ReadNotes {
+  readonly context: ReadContext
+  readonly #ignoredFields = new Set<string>()
+  readonly #warnings = new Map<string, string>()
+  readonly #ambiguities = new Map<string, Ambiguity>()
+  readonly #dismissed = new Set<string>()
+
+  constructor(context: ReadContext = {}) {
+    this.context = context
+  }
+
+  ignoreField(name: string): void {
+    if (this.#ignoredFields.size < notesLimit) this.#ignoredFields.add(name)
+  }
+
+  /** Keeps the first sentence for each id. */
+  warn(id: string, describe: () => string): void {
+    if (!this.#warnings.has(id) && this.#warnings.size < notesLimit) this.#warnings.set(id, describe())
+  }
+
+  /** Records an ambiguity, and returns whether this pass must use its alternative meaning. */
+  raise(id: string, describe: () => Omit<Ambiguity, 'id'>): boolean {
+    if (!this.#ambiguities.has(id) && this.#ambiguities.size < notesLimit) this.#ambiguities.set(id, { id, ...describe() })
+    return this.usesAlternative(id)
+  }
+
+  usesAlternative(id: string): boolean {
+    return this.context.alternatives?.has(id) === true
+  }
+
+  /** Another part of the history rules out the alternative meaning, whether the ambiguity is raised before or after. */
+  dismiss(id: string): void {
+    this.#dismissed.add(id)
+  }
+
+  get ambiguities(): Ambiguity[] {
+    return [...this.#ambiguities.values()].filter(({ id }) => !this.#dismissed.has(id))
+  }
+
+  get warnings(): string[] {
+    return [...describeIgnoredFields([...this.#ignoredFields]), ...this.#warnings.values()]
+  }
+}
+
+export function describeAmbiguity({ place, question }: Ambiguity): string {
+  return `At ${place}, it is unclear ${question}.`
+}

@@ -1,0 +1,136 @@
+/** Tells the format of a history by how it begins, never by the name of its file; and what the file says that it is of. */
+import { HistoryError } from '../../core/history-error.ts'
+import { isAwditStep } from './awdit.ts'
+import { modelOfObject } from './container-names.ts'
+import { type FormatName, listFormats } from './formats.ts'
+import { isLogEvent, modelOfLog } from './jepsen-log.ts'
+import { isLimoEvent } from './limo.ts'
+import { isPlumeStep } from './plume.ts'
+import { isPolylinEvent } from './polylin.ts'
+import { isPorcupineJson, modelOfPorcupineJson } from './porcupine-json.ts'
+
+export interface Recognized {
+  readonly format: FormatName
+  /** The name of a specification, such as `queue`; `null` where the file does not say. */
+  readonly model: string | null
+  /** Lines above the first event, where it is not the format that allows them: a title, comments. */
+  readonly titleLines: number
+}
+
+/**
+ * @param head how the file begins: whole lines, or all of it
+ * @returns `null` where this does not tell
+ * @throws HistoryError `history-syntax`, for what is not a history
+ */
+export function recognize(head: string, file: string): Recognized | null {
+  const format = documentFormat(head, file)
+  const found = format === null ? lineFormat(head, file) : { format, titleLines: 0 }
+  return found && { ...found, model: modelIn(head, found.format) }
+}
+
+/** For a file that says nothing that is known here. */
+export function unrecognized(head: string, file: string): HistoryError {
+  if (head.trim() === '') return refuse(file, `the file is empty, expected a history; the formats are ${listFormats()}`)
+  return refuse(file, `unknown format; choose one with --format: ${listFormats()}`)
+}
+
+/** What the first lines of a file of this format say that it is a history of. */
+export function modelIn(head: string, format: FormatName): string | null {
+  switch (format) {
+    case 'porcupine-kv':
+      return 'key-value'
+    case 'porcupine-json':
+      return modelOfPorcupineJson(head)
+    case 'jepsen-log':
+      return modelOfLog(head)
+    case 'plume':
+    case 'awdit':
+      return 'rw-register'
+    case 'limo': {
+      const object = /^[ \t]*#[ \t]*@object[ \t]+(\S+)/m.exec(head)?.[1]
+      return object === undefined ? null : modelOfObject(object)
+    }
+    case 'polylin': {
+      const object = polylinHeader.exec(head)?.[1]
+      return object === undefined ? null : modelOfObject(object)
+    }
+    default:
+      return null
+  }
+}
+
+const polylinHeader = /^[ \t]*#[ \t]*([\w-]+)[ \t]*$/m
+
+/** The formats that are told by how they begin. */
+function documentFormat(head: string, file: string): FormatName | null {
+  // What is said before the first event: whitespace, comments of EDN, and tags of its records.
+  const start = head.replace(/^(?:[\s,]+|;[^\n]*(?:\n|$))+/, '')
+  if (/^\{\s*"/.test(start) || /^\[\s*\{\s*"[^"]*"\s*:/.test(start)) return jsonFormat(start, file)
+  if (/^[[(]?[\s,]*(?:;[^\n]*\n[\s,]*)*(?:#[a-zA-Z][\w.*/-]*\s*)?\{\s*:/.test(start)) return ednFormat(start)
+  if (/^[[(][\s,]*(?:[\])]|$)/.test(start)) return 'jepsen-edn'
+  if (/^[[(]?[\s,]*\[[\s,]*[^\s,]+[\s,]+:(?:invoke|ok|fail|info)\b/.test(start)) return 'jepsen-edn'
+  return null
+}
+
+function jsonFormat(start: string, file: string): FormatName {
+  if (/"counterpoint"\s*:\s*"history"/.test(start)) return 'counterpoint'
+  const hasEvents = /"type"\s*:\s*"(?:invoke|ok|fail|info)"/.test(start)
+  if (!hasEvents && /"schema"\s*:/.test(start) && /"model"\s*:/.test(start))
+    throw refuse(file, 'this is a trace of a model, not a recorded history; show it with counterpoint show, or give a history')
+  return isPorcupineJson(start) ? 'porcupine-json' : 'jepsen-json'
+}
+
+function ednFormat(start: string): FormatName {
+  const first = start.slice(0, start.indexOf('}') + 1)
+  return /:key\s/.test(first) && /:f\s+:(?:get|put|append)\b/.test(first) ? 'porcupine-kv' : 'jepsen-edn'
+}
+
+/** The formats that have one event a line, and others under a title. In the log of a run, events may come after pages of messages. */
+function lineFormat(head: string, file: string): Omit<Recognized, 'model'> | null {
+  if (/^\s*#\s*@object\b/.test(head)) return { format: 'limo', titleLines: 0 }
+  const lines = head.split('\n')
+  let hasTitle = false
+  let hasComment = false
+  for (const [i, text] of lines.entries()) {
+    const line = text.trim()
+    if (line === '') continue
+    if (/^[#;]/.test(line)) {
+      hasComment = true
+      continue
+    }
+    const format = formatOfEvent(line, file)
+    if (format === 'jepsen-log') return { format, titleLines: 0 }
+    if (format !== null) {
+      if (lines.some(isLogEvent)) return { format: 'jepsen-log', titleLines: 0 }
+      // What begins like an event is a damaged one, and no title.
+      const words = new Set(lines.slice(i).map(firstWord))
+      const damaged = lines.slice(0, i).findIndex((above) => !/^\s*(?:[#;]|$)/.test(above) && words.has(firstWord(above)))
+      return { format, titleLines: damaged === -1 ? i : damaged }
+    }
+    // A title has words, and stands above all else. Anything else may be a damaged event.
+    if (hasComment || !/\p{L}{3}/u.test(line)) return lines.some(isLogEvent) ? { format: 'jepsen-log', titleLines: 0 } : null
+    hasTitle = true
+  }
+  // An object without operations.
+  return !hasTitle && polylinHeader.test(head) ? { format: 'polylin', titleLines: 0 } : null
+}
+
+function firstWord(line: string): string | undefined {
+  return /[\p{L}\d]+|\S/u.exec(line)?.[0]
+}
+
+function formatOfEvent(line: string, file: string): FormatName | null {
+  if (isLimoEvent(line)) return 'limo'
+  if (isPolylinEvent(line)) return 'polylin'
+  if (isLogEvent(line)) return 'jepsen-log'
+  if (isPlumeStep(line)) return 'plume'
+  if (isAwditStep(line)) return 'awdit'
+  return documentEvent.test(line) ? documentFormat(line, file) : null
+}
+
+/** A line under a title that is, or begins, an event of EDN or JSON; messages in logs hold other data. */
+const documentEvent = /[:"]type"?[\s:]+[:"](?:invoke|ok|fail|info)\b|^\[+[^\s,\]]+[\s,]+:(?:invoke|ok|fail|info)\s|^\{\s*"counterpoint"/
+
+function refuse(file: string, message: string): HistoryError {
+  return new HistoryError('history-syntax', `${file}:1:1: ${message}`)
+}

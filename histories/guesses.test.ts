@@ -1,0 +1,324 @@
+/** Every field of a history is used, known to be irrelevant, or reported, and no verdict rests on a guess. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, describe, expect, it } from 'vitest'
+import { counter, defineSpec, isHistoryError, keyValue, log, register, type Spec, set, verify } from '../properties/index.ts'
+import { readText } from './testing/read-text.ts'
+import { type VerifyFileOptions, verifyFile } from './verdicts/verify-file.ts'
+import { verifyTransactionsFile } from './verdicts/verify-transactions.ts'
+import { verifyWorkloadFile } from './verdicts/verify-workload.ts'
+
+const folder = mkdtempSync(join(tmpdir(), 'guesses-'))
+afterAll(() => rmSync(folder, { recursive: true }))
+
+function save(text: string): string {
+  const path = join(folder, 'h')
+  writeFileSync(path, text)
+  return path
+}
+
+/** The verdict, or the message of the rejection. Streaming must give the same. */
+function verdictOf(text: string, options: VerifyFileOptions = {}): string {
+  const [held, streamed] = [false, true].map((stream) => {
+    try {
+      return String(verifyFile(save(text), { file: 'h', stream, ...options }).judgements[0]?.verdict)
+    } catch (error) {
+      if (isHistoryError(error)) return error.message
+      throw error
+    }
+  })
+  expect(streamed).toBe(held)
+  return held as string
+}
+
+function warningsOf(text: string, options: VerifyFileOptions = {}): readonly string[] {
+  return verifyFile(save(text), { file: 'h', ...options }).warnings
+}
+
+const jsonLines = (...records: readonly object[]): string => records.map((record) => `${JSON.stringify(record)}\n`).join('')
+
+/** A sequential history in Jepsen's JSON; each operation has a process of its own. */
+function events(...operations: readonly (readonly [f: string, input: unknown, completion: object, both?: object])[]): string {
+  return jsonLines(
+    ...operations.flatMap(([f, value, completion, both], process) => [
+      { process, type: 'invoke', f, value, ...both },
+      { process, type: 'ok', f, value, ...both, ...completion },
+    ]),
+  )
+}
+
+/** A sequential history in Porcupine's JSON, of one key. */
+function porcupine(...operations: readonly (readonly [op: string | number, value: unknown, output: unknown])[]): string {
+  return jsonLines(
+    ...operations.map(([op, value, Output], i) => ({
+      ClientId: i,
+      Input: { op, key: 'k', value },
+      Call: 10 * i,
+      Output,
+      Return: 10 * i + 5,
+    })),
+  )
+}
+
+const as = (spec: object): { spec: Spec } => ({ spec: spec as Spec })
+
+describe('a field that reports the outcome', () => {
+  it.each([{ error: 'boom' }, { status: 'timeout' }, { status: 500 }, { ok: false }, { timedOut: true }, { result: 'ERR_TIMEOUT' }])(
+    'is rejected by name if it contradicts the type ok: %j',
+    (fields) => {
+      const [name] = Object.keys(fields)
+      expect(verdictOf(events(['write', 1, fields]))).toContain(`h:2:1: the type is ok, but the field "${name}"`)
+    },
+  )
+
+  it.each([{ error: null }, { error: '' }, { err: 0 }, { status: 'OK' }, { status: 200 }, { success: true }, { timeout: false }])(
+    'is accepted without a warning if it agrees: %j',
+    (fields) => {
+      const text = events(['write', 1, fields], ['read', null, { value: 1, ...fields }])
+      expect([verdictOf(text), warningsOf(text)]).toEqual(['holds', []])
+    },
+  )
+
+  it('is checked in events that a program builds, and in transactions', () => {
+    const call = { index: 0, process: 0, type: 'invoke', f: 'write', value: 1 } as const
+    const completion = { ...call, index: 1, type: 'ok', error: 'timeout' } as const
+    expect(() => verify([call, completion], register)).toThrow('event 1: the type is ok, but the field "error"')
+    expect(() => verifyTransactionsFile(save(events(['txn', [['w', 'x', 1]], { committed: false }])))).toThrow('the field "committed"')
+  })
+
+  it('makes a read of null count, although nil is unknown by default', () => {
+    const lost = (fields: object): string => verdictOf(events(['write', 1, {}], ['read', null, fields]))
+    expect([lost({}), lost({ found: false }), lost({ value: '', error: 'ErrNoKey' })]).toEqual(['holds', 'violated', 'violated'])
+    expect(lost({ value: 1, found: false })).toContain('its field found says that there was no value')
+  })
+
+  it('rejects a failed read of a missing key only if the verdict depends on it', () => {
+    const missing = ['read', null, { type: 'fail', error: 'not found' }] as const
+    expect(verdictOf(events(missing, ['write', 1, {}]))).toBe('holds')
+    expect(verdictOf(events(['write', 1, {}], missing))).toMatch(/^h:4: the verdict depends on whether a read that failed with error: /)
+  })
+
+  it('rejects a failure after a timeout only if its write was seen', () => {
+    const failed = (error: string, read: number): string =>
+      verdictOf(events(['write', 1, {}], ['write', 2, { type: 'fail', error }], ['read', null, { value: read }]))
+    expect([failed('timeout', 1), failed('timeout', 3), failed('connection refused', 2)]).toEqual(['holds', 'violated', 'violated'])
+    expect(failed('timeout', 2)).toContain('use the type info for operations that time out')
+  })
+
+  it.each([
+    [':connection-refused', 'holds'],
+    ['[:no-leader "n1"]', 'holds'],
+    [':precondition-failed', 'violated'],
+    ['', 'violated'],
+    [':e42', 'unknown'],
+  ])('decides whether a failed cas in a log was observed: %s', (error, verdict) => {
+    expect(verdictOf(`0\t:invoke\t:write\t1\n0\t:ok\t:write\t1\n1\t:invoke\t:cas\t[1 2]\n1\t:fail\t:cas\t[1 2]\t${error}\n`)).toBe(verdict)
+  })
+
+  it.each([{ Value: '', Err: 'ErrNoKey' }, { value: '', found: false }, { status: 404 }, null])(
+    'of Porcupine reports a missing key: %j',
+    (output) => {
+      expect(verdictOf(porcupine(['get', '', output], ['put', 'a', null]))).toBe('holds')
+      expect(verdictOf(porcupine(['put', 'a', null], ['get', '', output]))).toBe('violated')
+    },
+  )
+
+  it('of Porcupine makes an operation indeterminate, with a warning', () => {
+    const text = porcupine(['put', 'a', { status: 'ok' }], ['put', 'b', { status: 'timeout' }], ['get', '', { value: 'a' }])
+    expect([verdictOf(text), warningsOf(text)]).toEqual(['holds', [expect.stringContaining('status: timeout at h:2')]])
+    expect(verdictOf(porcupine(['put', 'a', { Err: 0 }], ['get', '', { Value: '', Err: 0 }]))).toBe('violated')
+    expect(verdictOf(porcupine(['put', 'a', null], ['get', '', { value: '', ok: false }]))).toContain('whether ok: false means')
+    expect(verdictOf(porcupine(['put', 'a', { ok: false }], ['get', '', 'a']))).toContain('put certainly had no effect')
+    expect(verdictOf(porcupine(['put', 'a', null], ['get', '', { Err: 2 }]))).toContain('whether Err: 2 means that the key was missing')
+    expect(verdictOf(porcupine(['put', 'a', null], ['delete', '', { Err: 'ErrNoKey' }]))).toContain('means that the key was missing')
+  })
+
+  it('is data if it is part of a written value, or if the specification is custom', () => {
+    expect(verdictOf(porcupine(['put', { status: 'failed' }, null], ['get', '', { status: 'failed' }]))).toBe('holds')
+    const spec = defineSpec({ name: 'empty', initial: null, operations: { get: () => ({ returns: { value: '', found: false } }) } })
+    expect(verdictOf(porcupine(['get', '', { value: '', found: false }]), as(spec))).toBe('holds')
+  })
+})
+
+describe('an unknown field', () => {
+  it('gets a warning and leaves the verdict alone', () => {
+    const stale = events(
+      ['write', 1, {}, { host: 'a', id: 9 }],
+      ['write', 2, {}, { host: 'b', id: 5 }],
+      ['read', null, { value: 1 }, { host: 'a' }],
+    )
+    expect([verdictOf(stale), warningsOf(stale)]).toEqual(['violated', ['The fields "host", "id" were ignored.']])
+    expect(readText(stale).warnings).toEqual(['The fields "host", "id" were ignored.'])
+    expect(verifyTransactionsFile(save(events(['txn', [['w', 'x', 1]], { node: 1 }]))).warnings).toEqual(['The field "node" was ignored.'])
+    expect(verifyWorkloadFile(save(events(['read', null, { value: 0, node: 1 }]))).warnings).toEqual(['The field "node" was ignored.'])
+  })
+
+  it.each([{ status: 'leader' }, { timeout: 1 }, { applied: 0 }])('is not mistaken for a failure: %j', (fields) => {
+    const text = events(['write', 1, fields])
+    expect([verdictOf(text), warningsOf(text)]).toEqual(['holds', [`The field "${Object.keys(fields)[0]}" was ignored.`]])
+  })
+
+  it.each(['timestamp_ns', 'wallClock', 'hlc'])('is rejected if it may be a time that changes the verdict: %s', (name) => {
+    const at = (time: number): readonly [object, object] => [{ [name]: time + 1 }, { [name]: time }]
+    const reading = (time: number): string => {
+      const [end, start] = at(time)
+      return verdictOf(events(['write', 1, ...at(10)], ['write', 2, ...at(20)], ['read', null, { ...end, value: 1 }, start]))
+    }
+    expect(reading(14)).toContain(`rename ${name} to time`)
+    expect(reading(30)).toBe('violated')
+  })
+
+  it('is rejected if it changes the verdict only together with another ambiguity', () => {
+    const read = ['read', null, { value: 1, wall: 4 }, { wall: 3 }] as const
+    const write = ['write', 1, { type: 'fail', error: 'timeout', wall: 2 }, { wall: 1 }] as const
+    expect(verdictOf(events(read, write), { initial: 0 })).toMatch(/can have taken effect.*rename wall to time/)
+  })
+
+  it('is rejected if it may name the object, or hold the result', () => {
+    const [x, y] = [{ register: 'x' }, { register: 'y' }]
+    expect(verdictOf(events(['write', 1, {}, x], ['write', 2, {}, y], ['read', null, { value: 1 }, x]))).toContain(
+      'field register names the object',
+    )
+    expect(verdictOf(events(['write', 1, {}], ['cas', [1, 2], { result: false }]))).toContain('field result is the result of cas')
+  })
+})
+
+describe('the values that writes return', () => {
+  const puts = (...results: readonly unknown[]): string =>
+    events(...results.map((value, i) => ['put', i + 1, { value }, { key: 'k' }] as const))
+
+  it('must be the previous values if they look like them', () => {
+    expect([verdictOf(puts(null, 1, 2)), warningsOf(puts(null, 1, 2))]).toEqual(['holds', []])
+    for (const wrong of [puts(null, 1, 9), puts(null, 1, 1), puts(null, null, 2), puts(1, 2, 9)]) {
+      expect(verdictOf(wrong)).toContain('h: the values that put returned are neither the arguments nor the previous values')
+      expect(() => verify(readText(wrong).history, keyValue)).toThrow('the values that put returned')
+    }
+    expect(verdictOf(porcupine(['put', 'a', ''], ['append', 'b', 'a'], ['append', 'c', 'ab']))).toBe('holds')
+    expect(verdictOf(porcupine(['put', 'a', ''], ['append', 'b', 'a'], ['append', 'c', 'b']))).toContain('the values that append returned')
+    expect(verify(readText(puts(null, 1, 9)).history, keyValue, { level: 'causal' }).verdict).toBe('unknown')
+  })
+
+  it.each([[['STORED', 'STORED', 'STORED']], [[1, 1, 1]], [[2, 3, 4]], [[170, 205, 311]], [[{ revision: 4 }, { revision: 7 }]]])(
+    'get a warning if they are acknowledgements or versions: %j',
+    (results) => {
+      expect([verdictOf(puts(...results)), warningsOf(puts(...results))]).toEqual(['holds', [expect.stringContaining('were not checked')]])
+    },
+  )
+
+  it('are rejected if they report a failure', () => {
+    expect(verdictOf(puts('OK', 'timeout'))).toContain('h:4: put completed with ok, but its value timeout reports a failure')
+  })
+})
+
+describe('the result convention', () => {
+  const adds = (...results: readonly number[]): string => events(...results.map((value) => ['add', 1, { value }] as const))
+
+  it('is real results for the whole history once one result is not an echo', () => {
+    expect([adds(1, 2, 3), adds(1, 2, 1), adds(1, 1, 3)].map((text) => verdictOf(text, as(counter)))).toEqual([
+      'holds',
+      'violated',
+      'violated',
+    ])
+    expect(verdictOf(events(['append', 5, { value: 5 }], ['append', 7, { value: 1 }]), as(log))).toBe('violated')
+    expect(verdictOf(events(['insert', 1, { value: 1 }], ['insert', 2, { value: true }]), as(set))).toContain(
+      'insert returned its argument 1',
+    )
+  })
+
+  it('is echoes, with a warning, if every result is one and none is marked as observed', () => {
+    expect(verdictOf(adds(1, 1, 1), as(counter))).toBe('holds')
+    expect(warningsOf(adds(1, 1, 1), as(counter))).toEqual([expect.stringContaining('read as echoes')])
+    expect(verdictOf(events(['add', 1, {}], ['add', 1, { observed: true }]), as(counter))).toBe('violated')
+  })
+})
+
+describe('a default', () => {
+  it('for operation codes is rejected if the file contradicts it', () => {
+    expect(verdictOf(porcupine([1, 'a', null], [2, '', null], [0, '', 'a']))).toContain(
+      'h:2:1: found the Op 2, which means append by default',
+    )
+    expect(verdictOf(porcupine([2, 'a', null], [1, '', 'b']))).toContain('found the Op 1, which means put by default')
+    expect(verdictOf(porcupine([1, 'a', null], [2, 'b', null], [0, '', 'ab']))).toBe('holds')
+  })
+
+  it('for a missing key is "" or null, unless the history distinguishes them', () => {
+    for (const missing of ['', null])
+      expect(verdictOf(porcupine(['put', 'a', null], ['delete', '', null], ['get', '', missing]))).toBe('holds')
+    expect(verdictOf(porcupine(['get', '', null], ['put', '', null], ['get', '', '']))).toBe('holds')
+    expect(verdictOf(porcupine(['put', '', null], ['get', '', null]))).toBe('violated')
+    expect(verdictOf(porcupine(['get', '', 'NOT_FOUND']))).toContain('the value "NOT_FOUND" of a get, which nothing writes')
+  })
+
+  it('for the initial value is doubted unless the read can have seen a failed write of its key', () => {
+    const read = ['read', null, { value: 0 }, { key: 'x' }] as const
+    const failed = (key: string) => ['write', 0, { type: 'fail' }, { key }] as const
+    const verdicts = [events(read, failed('x')), events(failed('y'), read), events(failed('x'), read)].map((text) => verdictOf(text))
+    expect(verdicts).toEqual(['unknown', 'unknown', 'violated'])
+  })
+
+  it('for -1 in PolyLin is rejected if -1 is inserted too', () => {
+    expect(verdictOf('# queue\nenq -1 0 1\ndeq -1 2 3\n')).toContain('whether the result -1 means that the object was empty')
+  })
+})
+
+describe('operations that touch', () => {
+  const touching = [
+    { process: 0, type: 'invoke', f: 'write', value: 1, time: 1 },
+    { process: 0, type: 'ok', f: 'write', value: 1, time: 5 },
+    { process: 1, type: 'invoke', f: 'read', value: null, time: 5 },
+    { process: 1, type: 'ok', f: 'read', value: 0, time: 6 },
+  ] as const
+  const swapped = <T>([a, b, c, d]: readonly T[]): T[] => [a, c, b, d] as T[]
+  const indexed = touching.map((event, index) => ({ ...event, index }))
+
+  it('are concurrent in any line order, unless an index, the recorder or an option orders them', () => {
+    for (const lines of [touching, swapped(touching)]) {
+      expect(verdictOf(jsonLines(...lines), { initial: 0 })).toBe('holds')
+      expect(verdictOf(jsonLines(...lines), { initial: 0, ties: 'sequential' })).toBe('violated')
+    }
+    for (const lines of [indexed, swapped(indexed)]) expect(verdictOf(jsonLines(...lines), { initial: 0 })).toBe('violated')
+    expect(verdictOf(JSON.stringify({ counterpoint: 'history', version: 1, events: touching }), { initial: 0 })).toBe('violated')
+  })
+
+  it('keep the order of their process', () => {
+    expect(verdictOf(jsonLines(...touching.map((event) => ({ ...event, process: 0 }))), { initial: 0 })).toBe('violated')
+  })
+})
+
+it('a streamed violation is not reported if a later line has an earlier time', () => {
+  const text = events(
+    ['read', null, { value: 1, time: 11 }, { time: 10 }],
+    ['read', null, { value: 1, time: 13 }, { time: 12 }],
+    ['write', 1, { time: 2 }, { time: 1 }],
+  )
+  expect(() => verifyFile(save(text), { stream: true, initial: 0 })).toThrow('a streamed file cannot be sorted')
+})
+
+it("a client of Porcupine keeps its session when the file's lines are in reverse order", () => {
+  const lines = porcupine(['put', 'a', null], ['get', '', '']).replaceAll('"ClientId":1', '"ClientId":0').trim().split('\n')
+  expect(verifyFile(save(lines.reverse().join('\n')), { levels: ['sequential'] }).judgements[0]?.verdict).toBe('violated')
+})
+
+it.each([
+  ['a read of 0 saw the transaction that writes 0', 'w(1,0,0,0)\nw(2,0,0,0)\nw(1,5,1,1)\nr(2,0,1,1)\nw(2,7,2,2)\nr(1,0,2,2)\n'],
+  ['the transaction -1 is aborted', 'w(1,5,0,-1)\nr(1,5,1,1)\n'],
+])("in Plume's format, %s", (_, text) => {
+  expect(verifyTransactionsFile(save(text)).judgement.levels[0]?.verdict).toBe('violated')
+})
+
+it('a bank read may omit an account only if transfers can have emptied it', () => {
+  const [before, after] = [
+    ['read', null, { value: { a: 50, c: 20 } }],
+    ['read', null, { value: { a: 70 } }],
+  ] as const
+  const verdict = (amount: number): string =>
+    verifyWorkloadFile(save(events(before, ['transfer', { from: 'c', to: 'a', amount }, {}], after))).decision.verdict
+  expect([verdict(20), verdict(5)]).toEqual(['holds', 'violated'])
+})
+
+it('an option without effect gets a warning', () => {
+  const options: VerifyFileOptions = { ties: 'sequential', timeUnit: 'ms', renumber: true, reading: { fail: 'observed', nil: 'value' } }
+  const flags = warningsOf(events(['write', 1, {}]), options).map((warning) => /^The option (\S+) has no effect: /.exec(warning)?.[1])
+  expect(flags).toEqual(['--ties', '--time-unit', '--renumber', '--fail', '--nil'])
+})

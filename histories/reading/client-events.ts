@@ -1,0 +1,324 @@
+/**
+ * From raw events to a history: names and types are checked, indexes and times made relative, and every call is paired with
+ * its return, so that whoever reads the history later can rely on its being one that clients can have produced.
+ */
+import { equal, isList, showValue } from '../../core/value.ts'
+import type { Completion, HistoryError, HistoryEvent, Value } from '../../properties/index.ts'
+import type { Field } from '../formats/field-names.ts'
+import type { RawEvent } from '../formats/raw-event.ts'
+import { quoted, type TextSource } from '../formats/text-source.ts'
+import { type HistoryClock, momentOf } from '../formats/time-unit.ts'
+import type { CompletionOutcomes, InterpretedCompletion } from './completion-outcomes.ts'
+import { EventOrder } from './event-order.ts'
+import { isNemesis, isTuple } from './independent.ts'
+import type { Mended } from './repairs.ts'
+import { MissingValues } from './missing-values.ts'
+
+type Mutable<T> = { -readonly [K in keyof T]: T[K] }
+type Type = HistoryEvent['type']
+
+/** A process, with its last call. */
+interface Client {
+  state: 'open' | 'closed' | 'crashed'
+  f: string
+  key: Value | undefined
+  input: Value
+  /** The lines of the call and of its return. */
+  line: number
+  endLine: number
+  time: number
+}
+
+/** Clients that are remembered at least; closed ones beyond that are forgotten, so that memory stays bounded. */
+const clientsKept = 1 << 16
+
+export interface ClientEventOptions {
+  /** Values are tuples `[key value]`. */
+  readonly tuples: boolean
+  /** Some operations may have a key, and others none. */
+  readonly someKeys: boolean
+  readonly clock: HistoryClock
+  /** Whether a process that goes on after an `info` is another one from there on. */
+  readonly renumber: boolean
+  readonly mended: Mended
+  readonly outcomes: CompletionOutcomes
+}
+
+export class ClientEvents {
+  /** What was no client's: the nemesis and its like; with the index of the client event that follows. */
+  readonly annotations: HistoryEvent[] = []
+  readonly order: EventOrder
+  readonly missing: MissingValues
+  readonly #source: TextSource
+  readonly #options: ClientEventOptions
+  readonly #clients = new Map<number | string, Client>()
+  /** Processes that went on after an `info`, by what the file calls them. */
+  readonly #renumbered = new Map<number | string, { readonly process: string; readonly times: number }>()
+  /** One string for each name, so that none keeps the text alive that it was cut from. */
+  readonly #names = new Map<string, string>()
+  #sweepAt = clientsKept
+  #index = 0
+  /** Whether events say which process they are of; undefined before the first. */
+  #named: boolean | undefined
+  #misnamedKey: Value | undefined
+  /** Whether calls have a key; undefined before the first. */
+  #keyed: boolean | undefined
+  /** The process of events that do not say. */
+  #unnamed = 0
+
+  constructor(source: TextSource, options: ClientEventOptions) {
+    this.#source = source
+    this.#options = options
+    this.order = new EventOrder((raw, message) => this.#impossible(raw, message))
+    this.missing = new MissingValues((raw, message) => this.#malformed(raw, message))
+  }
+
+  /**
+   * The event, checked; `null` for an annotation.
+   * @throws HistoryError `history-syntax` for an event that is none, `history-events` for one that cannot follow those before it
+   */
+  accept(raw: RawEvent): HistoryEvent<Value> | null {
+    const time = this.#timeOf(raw)
+    if (isNemesis(raw.process)) return this.#annotate(raw, 'nemesis', time)
+    const type = this.#typeOf(raw)
+    const process = this.#processNow(this.#processOf(raw, type), type)
+    const client = this.#clients.get(process)
+    if (type === 'info' && client === undefined && (typeof process === 'string' || process < 0)) return this.#annotate(raw, process, time)
+    if (type === 'invoke' || type === 'ok') this.#requireName(raw, 'value')
+    if (raw.misnamed?.key !== undefined) this.#requireKey(raw, raw.misnamed.key.value)
+    const event = type === 'invoke' ? this.#invocation(raw, process, client) : this.#completion(raw, type, process, client)
+    if (time !== undefined) {
+      const clock = this.#clients.get(process) as Client
+      if (time < clock.time)
+        throw this.#impossible(raw, `the time of process ${process} decreases by ${clock.time - time} ns; sort its events by time`)
+      clock.time = time
+      event.time = time
+    }
+    this.order.add(raw, time)
+    return event
+  }
+
+  #invocation(raw: RawEvent, process: number | string, client: Client | undefined): Mutable<HistoryEvent<Value>> {
+    const { line } = raw
+    const f = this.#calledF(raw)
+    if (client !== undefined && client.state !== 'closed') throw this.#occupied(raw, f, process, client)
+    let key = raw.key
+    let value = raw.value ?? null
+    if (this.#options.tuples) {
+      if (!isTuple(value))
+        throw this.#noTuple(raw, `the value ${showValue(value, 40)}, expected a tuple [key value] as in the events before`)
+      key = value[0]
+      value = value[1]
+    }
+    this.#keyed ??= key !== undefined
+    if (this.#keyed !== (key !== undefined) && !this.#options.someKeys)
+      throw this.#malformed(raw, `found ${someOrNone(!this.#keyed, 'key')}; give every event its key`)
+    if (client === undefined) {
+      this.#clients.set(process, { state: 'open', f, key, input: value, line, endLine: 0, time: Number.NEGATIVE_INFINITY })
+      if (this.#clients.size > this.#sweepAt) this.#sweep()
+    } else {
+      client.state = 'open'
+      client.f = f
+      client.key = key
+      client.input = value
+      client.line = line
+    }
+    this.missing.call(process, f, raw)
+    this.#options.outcomes.noteInvocation(f, value)
+    const event: Mutable<HistoryEvent<Value>> = { index: this.#index++, process, type: 'invoke', f, value }
+    if (key !== undefined) event.key = key
+    return event
+  }
+
+  #completion(raw: RawEvent, type: Completion, process: number | string, client: Client | undefined): Mutable<HistoryEvent<Value>> {
+    if (client === undefined || client.state !== 'open') throw this.#unasked(raw, type, process, client)
+    const f = raw.f ?? client.f
+    if (f !== client.f)
+      throw this.#impossible(
+        raw,
+        `process ${process} returns ${type} of ${name(f)}, but its open operation is ${client.f} (line ${client.line}); a completion has the f of its invocation`,
+      )
+    let value = raw.value ?? null
+    const { key } = client
+    if (this.#options.tuples) {
+      if (isTuple(value)) {
+        if (!equal(key, value[0]))
+          throw this.#noTuple(
+            raw,
+            `the key ${showValue(value[0], 40)}, expected ${showValue(key, 40)} as in its invocation (line ${client.line})`,
+          )
+        value = value[1]
+      } else if (type === 'ok') {
+        throw this.#noTuple(raw, `the value ${showValue(value, 40)}, expected a tuple [key value] as in the events before`)
+      }
+    } else if (raw.key !== undefined && raw.key !== key && !equal(raw.key, key ?? null)) {
+      throw this.#impossible(
+        raw,
+        `the ${f} of process ${process} returns with key ${showValue(raw.key, 40)}, expected ${key === undefined ? 'none' : showValue(key, 40)} as in its invocation (line ${client.line})`,
+      )
+    }
+    const outcome: InterpretedCompletion = { type, value, observed: raw.observed }
+    this.#options.outcomes.interpret(raw, client.f, client.input, outcome)
+    this.missing.completion(process, client.f, raw)
+    client.state = outcome.type === 'info' ? 'crashed' : 'closed'
+    client.endLine = raw.line
+    const event: Mutable<HistoryEvent<Value>> = { index: this.#index++, process, type: outcome.type, f: client.f, value: outcome.value }
+    if (key !== undefined) event.key = key
+    if (outcome.observed !== undefined) event.observed = outcome.observed
+    return event
+  }
+
+  #annotate(raw: RawEvent, process: number | string, time: number | undefined): null {
+    const f = typeof raw.f === 'string' ? raw.f : ''
+    const event: Mutable<HistoryEvent> = { index: this.#index, process, type: 'info', f, value: raw.value ?? null }
+    if (time !== undefined) event.time = time
+    this.annotations.push(event)
+    return null
+  }
+
+  /** Elle's own histories do not say that a transaction is one. */
+  #calledF(raw: RawEvent): string {
+    const { f } = raw
+    if (typeof f === 'string' && f !== '') return this.#nameOf(f)
+    if (f === undefined && isTransaction(raw.value)) return 'txn'
+    this.#requireName(raw, 'f')
+    throw this.#malformed(
+      raw,
+      `found ${f === undefined ? 'an invocation without f' : `the f ${showValue(f, 40)}`}, expected the name of an operation such as read`,
+    )
+  }
+
+  /** Whether no event says its process: all are taken for one client, which has a new process after a crash. */
+  get isOneClient(): boolean {
+    return this.#named === false
+  }
+
+  #nameOf(f: string): string {
+    const known = this.#names.get(f)
+    if (known === undefined) this.#names.set(f, f)
+    return known ?? f
+  }
+
+  #typeOf(raw: RawEvent): Type {
+    const { type } = raw
+    switch (type) {
+      case 'invoke':
+      case 'ok':
+      case 'fail':
+      case 'info':
+        return type
+      case undefined:
+        this.#requireName(raw, 'type')
+        throw this.#malformed(raw, 'found an event without a type, expected invoke, ok, fail or info')
+      default:
+        throw this.#malformed(raw, `found the type ${name(type)}, expected invoke, ok, fail or info`)
+    }
+  }
+
+  #processOf(raw: RawEvent, type: Type): number | string {
+    this.#requireName(raw, 'process')
+    const process = raw.process ?? undefined
+    this.#named ??= process !== undefined
+    if (this.#named !== (process !== undefined))
+      throw this.#malformed(raw, `found ${someOrNone(!this.#named, 'process')}; give every event its process`)
+    if (process === undefined) return this.#unnamedProcess(raw, type)
+    if (typeof process === 'string' && process !== '') return process
+    if (typeof process === 'number' && Number.isInteger(process)) return process
+    if (typeof process === 'bigint') return process.toString()
+    throw this.#malformed(raw, `found the process ${showValue(process, 40)}, expected an integer or a name`)
+  }
+
+  /** Where no event says its process, calls and returns that alternate are one after another, of one client. */
+  #unnamedProcess(raw: RawEvent, type: Type): number {
+    if (type !== 'invoke') return this.#unnamed
+    const client = this.#clients.get(this.#unnamed)
+    if (client?.state === 'open')
+      throw this.#malformed(
+        raw,
+        `found an event without a process, invoked while the ${client.f} of line ${client.line} is open; give every event its process`,
+      )
+    return client?.state === 'crashed' ? ++this.#unnamed : this.#unnamed
+  }
+
+  /** `3'2` is process 3 after its first `info`. */
+  #processNow(named: number | string, type: Type): number | string {
+    const { process, times } = this.#renumbered.get(named) ?? { process: named, times: 1 }
+    if (!this.#options.renumber || type !== 'invoke' || this.#clients.get(process)?.state !== 'crashed') return process
+    const next = `${named}'${times + 1}`
+    this.#renumbered.set(named, { process: next, times: times + 1 })
+    this.#options.mended.renumbered++
+    return next
+  }
+
+  #timeOf(raw: RawEvent): number | undefined {
+    const time = raw.time ?? undefined
+    if (time === undefined) return undefined
+    const moment = momentOf(time)
+    const read = moment === null ? null : this.#options.clock.read(moment, typeof time === 'string' && time.includes('-'))
+    if (read !== null) return read
+    const expected =
+      moment === null ? 'nanoseconds as a number, or a date such as 2026-12-01T10:00:00.123456Z' : 'one as in the events before'
+    throw this.#malformed(raw, `found the time ${showValue(time, 40)}, expected ${expected}; correct it`)
+  }
+
+  /** @throws HistoryError where an event has a field only under another name */
+  #requireName(raw: RawEvent, field: Field): void {
+    const name = raw.misnamed?.[field]?.name
+    if (name !== undefined && raw[field] === undefined)
+      throw this.#malformed(raw, `found the field ${quoted(name)}, but no ${field}; rename it to ${field}`)
+  }
+
+  /** A field such as k that has several values tells objects apart. */
+  #requireKey(raw: RawEvent, misnamed: Value): void {
+    this.#misnamedKey ??= misnamed
+    if (!this.#options.tuples && !equal(this.#misnamedKey, misnamed)) this.#requireName(raw, 'key')
+  }
+
+  /** Forgets closed clients: of histories with a process an operation, only those that can still matter are kept. */
+  #sweep(): void {
+    for (const [process, { state }] of this.#clients) if (state === 'closed') this.#clients.delete(process)
+    this.#sweepAt = Math.max(clientsKept, 2 * this.#clients.size)
+  }
+
+  #occupied(raw: RawEvent, f: string, process: number | string, client: Client): Error {
+    const problem =
+      client.state === 'crashed'
+        ? `ended in info; give the operation a new process, or add --renumber`
+        : `is still open; put its completion before this event, or give this operation another process`
+    return this.#impossible(raw, `process ${process} invokes ${f}, but its ${client.f} (line ${client.line}) ${problem}`)
+  }
+
+  #unasked(raw: RawEvent, type: Type, process: number | string, client: Client | undefined): Error {
+    const what = raw.f === undefined ? type : `${type} of ${name(raw.f)}`
+    return this.#impossible(
+      raw,
+      client === undefined
+        ? `process ${process} completes ${what}, which it did not invoke; add the invocation before it, or remove this event`
+        : `process ${process} completes ${what}, but its ${client.f} (line ${client.line}) has already completed (line ${client.endLine}); remove one of the two completions`,
+    )
+  }
+
+  #noTuple(raw: RawEvent, found: string): Error {
+    return this.#impossible(raw, `found ${found}; if these values are not tuples, add --no-independent`)
+  }
+
+  #malformed(raw: RawEvent, message: string): HistoryError {
+    return this.#source.refuse(raw.line, raw.column, message)
+  }
+
+  #impossible(raw: RawEvent, message: string): HistoryError {
+    return this.#source.refuse(raw.line, raw.column, message, 'history-events')
+  }
+}
+
+function name(value: Value | undefined): string {
+  return typeof value === 'string' ? quoted(value) : showValue(value, 40)
+}
+
+function someOrNone(has: boolean, field: Field): string {
+  return has ? `an event with a ${field} after others without` : `an event without a ${field} after others with`
+}
+
+function isTransaction(value: Value | undefined): boolean {
+  return isList(value) && value.length > 0 && value.every((step) => isList(step))
+}

@@ -1,0 +1,224 @@
+/**
+ * Compares the type and value of a completion with its fields such as `error`, `status` and `found`. A field that refines the type is
+ * applied, a contradiction is an error, and anything with two plausible meanings raises an ambiguity.
+ */
+import { equal, isList, showValue } from '../../core/value.ts'
+import { describeFailedOk } from '../../properties/history.ts'
+import type { Completion, Value } from '../../properties/index.ts'
+import {
+  classifyField,
+  classifyText,
+  isFailure,
+  isLookupName,
+  isOutcomeField,
+  isReadName,
+  memoizeByText,
+  type OutcomeField,
+  reportsFailure,
+  selectDecisive,
+  spellsMissing,
+  splitWords,
+} from '../../properties/outcome-fields.ts'
+import { isDone } from '../../properties/signature.ts'
+import type { RawEvent } from '../formats/raw-event.ts'
+import type { Ambiguity, ReadNotes } from '../formats/read-notes.ts'
+import { quoted, type TextSource } from '../formats/text-source.ts'
+
+export interface InterpretedCompletion {
+  type: Completion
+  value: Value
+  observed: boolean | undefined
+}
+
+const isLookup = memoizeByText(isLookupName)
+const isResultName = memoizeByText((name) =>
+  /^(?:result|res|ret|retval|return(?:ed)?|output|response|reply|prev|previous|old|new)(?: val(?:ue)?)?$/.test(splitWords(name)),
+)
+
+export interface OutcomeOptions {
+  /** Whether the program that wrote the file fills in zero values, as Go does. */
+  readonly hasZeroValues: boolean
+  /** Whether the format already reads `""` as a missing key. */
+  readonly startsEmpty: boolean
+}
+
+export class CompletionOutcomes {
+  readonly #source: TextSource
+  readonly #notes: ReadNotes
+  readonly #options: OutcomeOptions
+  /** The status fields that have reported a success, and the first value of each that was not recognized. */
+  readonly #statuses = new Map<string, { hasSucceeded: boolean; unrecognized?: { readonly line: number; readonly value: Value } }>()
+
+  constructor(source: TextSource, notes: ReadNotes, options: OutcomeOptions) {
+    this.#source = source
+    this.#notes = notes
+    this.#options = options
+  }
+
+  /** A value that some operation writes is not a placeholder. */
+  noteInvocation(f: string, value: Value): void {
+    if (value === null || isLookup(f)) return
+    const written = f === 'cas' && isList(value) ? (value[1] ?? null) : value
+    if (this.#classifyPlaceholder(written) !== null) this.#notes.dismiss(placeholderId(written))
+  }
+
+  /** Updates `outcome` in place. */
+  interpret(raw: RawEvent, f: string, input: Value, outcome: InterpretedCompletion): void {
+    const fields = raw.others === undefined ? noFields : this.#findFields(raw.others)
+    if (outcome.type !== 'ok') {
+      this.#interpretFailure(raw, f, fields, outcome)
+      return
+    }
+    if (fields.length > 0) this.#interpretSuccess(raw, f, fields, outcome)
+    if (this.#notes.context.hasCustomSpec && raw.others === undefined) return
+    if (isLookup(f)) this.#inspectPlaceholder(raw, f, outcome)
+    else if (raw.others !== undefined && isDone(outcome.value, input)) this.#inspectResultFields(raw, f, raw.others, outcome)
+  }
+
+  #findFields(others: ReadonlyMap<string, Value>): OutcomeField[] {
+    const fields: OutcomeField[] = []
+    for (const [name, value] of others) {
+      const signal = classifyField(name, value)
+      if (signal !== null) fields.push({ name, value, signal })
+      else if (isOutcomeField(name)) this.#notes.ignoreField(name)
+    }
+    return fields
+  }
+
+  #interpretSuccess(raw: RawEvent, f: string, fields: readonly OutcomeField[], outcome: InterpretedCompletion): void {
+    for (const field of fields) this.#inspectStatus(raw, field, outcome)
+    const { name, value, signal } = selectDecisive(fields) as OutcomeField
+    const isFlag = typeof value === 'boolean' || value === 0 || value === 1
+    if (isFailure(signal) || (signal === 'missing' && !isFlag && /^(?:cas|put|write|append)$/.test(f)))
+      throw this.#refuse(raw, describeFailedOk(name, value))
+    if (signal !== 'missing' && signal !== 'present') return
+    const { initial, hasCustomSpec } = this.#notes.context
+    if (!isLookup(f) || hasCustomSpec) {
+      this.#notes.ignoreField(name)
+      return
+    }
+    outcome.observed = true
+    if (signal === 'present') return
+    if (outcome.value !== null && this.#classifyPlaceholder(outcome.value) !== 'missing') {
+      const found = `found a ${f} that returned ${showValue(outcome.value, 40)}`
+      throw this.#refuse(raw, `${found}, but its field ${quoted(name)} says that there was no value; correct one of them`)
+    }
+    if (initial === undefined || !equal(outcome.value, initial)) outcome.value = null
+    raw.value ??= null
+  }
+
+  /** A status that is sometimes a success and sometimes unrecognized may report failures. */
+  #inspectStatus(raw: RawEvent, { name, value, signal }: OutcomeField, outcome: InterpretedCompletion): void {
+    if (signal !== 'success' && signal !== 'unrecognized') return
+    const status = this.#statuses.get(name) ?? { hasSucceeded: false }
+    this.#statuses.set(name, status)
+    if (signal === 'success') status.hasSucceeded = true
+    else {
+      status.unrecognized ??= { line: raw.line, value }
+      this.#notes.ignoreField(name)
+      if (this.#notes.usesAlternative(`status ${name}`)) outcome.type = 'info'
+    }
+    const { hasSucceeded, unrecognized } = status
+    if (!hasSucceeded || unrecognized === undefined) return
+    this.#raise(unrecognized, `status ${name}`, () => ({
+      question: `whether ${name}: ${showValue(unrecognized.value, 40)} means that the operation succeeded`,
+      remedy: 'use the type fail or info if it did not, otherwise remove the field',
+      threatens: 'violated',
+    }))
+  }
+
+  #interpretFailure(raw: RawEvent, f: string, fields: readonly OutcomeField[], outcome: InterpretedCompletion): void {
+    const { value: reason } = outcome
+    const isKeyword = isReadName(f) && typeof reason === 'string' && reason.startsWith(':')
+    const decisive = selectDecisive(isKeyword ? [...fields, { name: 'value', value: reason, signal: classifyText(reason) }] : fields)
+    if (decisive === null) return
+    const { name, value, signal } = decisive
+    const show = (): string => `${name}: ${showValue(value, 40)}`
+    if (signal === 'missing' && isReadName(f)) {
+      const isMissing = this.#raise(raw, 'failed read of a missing key', () => ({
+        question: `whether a ${f} that failed with ${show()} observed that the key was missing`,
+        remedy: 'record it with the type ok, the value null and "found": false',
+        threatens: 'holds',
+      }))
+      if (!isMissing) return
+      Object.assign(outcome, { type: 'ok', value: this.#notes.context.initial === '' ? '' : null, observed: true })
+      raw.value ??= null
+      return
+    }
+    if (outcome.type !== 'fail' || outcome.observed !== undefined) return
+    if (signal === 'unavailable' || signal === 'timeout') outcome.observed = false
+    if (signal === 'timeout' && !isLookup(f)) {
+      const mayHaveHappened = this.#raise(raw, 'failure after a timeout', () => ({
+        question: `whether a ${f} with the type fail and ${show()} can have taken effect`,
+        remedy: 'use the type info for operations that time out',
+        threatens: 'violated',
+      }))
+      if (mayHaveHappened) outcome.type = 'info'
+    } else if (signal === 'error' || signal === 'unrecognized') {
+      const wasNotObserved = this.#raise(raw, 'failure with an error', () => ({
+        question: `whether a ${f} that failed with ${show()} reached the object`,
+        remedy: 'add --fail did-not-happen, or remove the error from failures that the object itself reported',
+        threatens: 'violated',
+        isAboutObservedFailure: true,
+      }))
+      if (wasNotObserved) outcome.observed = false
+    }
+  }
+
+  /** A read may return a placeholder such as "NOT_FOUND" or "timeout" instead of a value. */
+  #inspectPlaceholder(raw: RawEvent, f: string, outcome: InterpretedCompletion): void {
+    const { value } = outcome
+    const { initial, hasCustomSpec } = this.#notes.context
+    const { hasZeroValues, startsEmpty } = this.#options
+    if (value === null || outcome.observed === true || initial !== undefined || hasCustomSpec) return
+    if (typeof value === 'string' ? value === '' && startsEmpty : !hasZeroValues && f !== 'get') return
+    const meaning = this.#classifyPlaceholder(value)
+    if (meaning === null) return
+    const isPlaceholder = this.#raise(raw, placeholderId(value), () => ({
+      question: `whether the value ${JSON.stringify(value)} of a ${f}, which nothing writes, means ${meaning === 'missing' ? 'that there was no value' : 'that it failed'}`,
+      remedy: meaning === 'missing' ? 'record null if there is no value, or give --initial' : 'record a failed operation as an error',
+      threatens: 'violated',
+    }))
+    if (isPlaceholder) Object.assign(outcome, meaning === 'missing' ? { value: null, observed: true } : { type: 'fail', observed: false })
+  }
+
+  #classifyPlaceholder(value: Value): 'missing' | 'failure' | null {
+    if (typeof value !== 'string') return value === 0 || value === -1 || value === false ? 'missing' : null
+    if (spellsMissing(value)) return 'missing'
+    return /^:?(?:err|timeout|timed.?out|fail|unavailable)/i.test(value) && value.length <= 40 && reportsFailure(value) ? 'failure' : null
+  }
+
+  /** An update may repeat its argument in `value` and carry its real result in another field. */
+  #inspectResultFields(raw: RawEvent, f: string, others: ReadonlyMap<string, Value>, outcome: InterpretedCompletion): void {
+    for (const [name, value] of others) {
+      if (!isResultName(name)) continue
+      const isPrevious = /^(?:prev|old)/i.test(name)
+      if (!isPrevious && (reportsFailure(value) || (value === false && /^(?:put|write|append)$/.test(f))))
+        throw this.#refuse(raw, describeFailedOk(name, value))
+      const id = `result ${name}`
+      const isAcknowledgement = typeof value === 'string' && value !== '' && classifyText(value) === 'success'
+      if (value !== null && (typeof value === 'object' || isAcknowledgement)) continue
+      if (value !== null && !equal(value, outcome.value))
+        this.#raise(raw, id, () => ({
+          question: `whether the field ${quoted(name)} is the result of ${f}`,
+          remedy: `rename ${quoted(name)} to value, or remove it`,
+          threatens: 'both',
+        }))
+      if (this.#notes.usesAlternative(id)) outcome.value = value
+    }
+  }
+
+  #raise({ line }: { readonly line: number }, id: string, describe: () => Omit<Ambiguity, 'id' | 'place'>): boolean {
+    return this.#notes.raise(id, () => ({ place: `${this.#source.file}:${line}`, ...describe() }))
+  }
+
+  #refuse({ line, column }: RawEvent, message: string): Error {
+    return this.#source.refuse(line, column, message, 'history-events')
+  }
+}
+
+const noFields: readonly OutcomeField[] = []
+
+function placeholderId(value: Value): string {
+  return `placeholder ${JSON.stringify(value)}`
+}

@@ -1,0 +1,99 @@
+/**
+ * Files with one damage: a line or a field that is missing, elsewhere or under another name. The verdict is what `slowlyRead`, which tries
+ * every order of the operations, makes of what the file still says; or the file is refused.
+ */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import fc from 'fast-check'
+import { afterAll, describe, expect, it } from 'vitest'
+import { effort } from '../../core/testing/effort.ts'
+import type { FormatName } from '../formats/formats.ts'
+import { damaged, damages, type Fields, histories } from '../testing/damaged-records.ts'
+import { errorOf } from '../testing/read-text.ts'
+import { slowlyRead } from '../testing/slow-reading.ts'
+import { verifyFile } from '../verdicts/verify-file.ts'
+
+const folder = mkdtempSync(join(tmpdir(), 'damaged-'))
+afterAll(() => rmSync(folder, { recursive: true }))
+
+interface Written {
+  /** How an event of a register looks in this format, before any damage. */
+  readonly event?: (event: Fields) => Fields
+  readonly line: (event: Fields) => string
+  readonly file?: (lines: readonly string[]) => string
+  readonly initial?: string
+  readonly nilIsValue: boolean
+  /** Lines that are no events are left out. */
+  readonly hasNoise?: true
+}
+
+const names = new Set(['invoke', 'ok', 'info', 'fail', 'read', 'write', 'get', 'put'])
+const edn = (event: Fields): string =>
+  `{${Object.entries(event)
+    .map(([name, value]) => `:${name} ${value === null ? 'nil' : names.has(String(value)) ? `:${value}` : JSON.stringify(value)}`)
+    .join(', ')}}`
+
+const formats: Partial<Record<FormatName, Written>> = {
+  'jepsen-edn': { line: edn, nilIsValue: false },
+  'jepsen-json': { line: (event) => JSON.stringify(event), nilIsValue: false },
+  counterpoint: {
+    line: (event) => JSON.stringify(event),
+    file: (lines) => `{"counterpoint": "history", "version": 1, "events": [${lines.join(',\n')}]}`,
+    nilIsValue: true,
+  },
+  'porcupine-kv': {
+    event: ({ process = 0, type = '', f, value = null }) => ({
+      process,
+      type,
+      f: f === 'read' ? 'get' : 'put',
+      key: 'x',
+      // What is not there is an empty text.
+      value: value === null ? (type === 'ok' ? '' : null) : String(value),
+    }),
+    line: edn,
+    initial: '',
+    nilIsValue: true,
+  },
+  'jepsen-log': {
+    event: ({ time: _, ...event }) => event,
+    line: ({ process, type, f, value }) =>
+      // Tabs stand between the fields.
+      `INFO  jepsen.util - ${[process, type && `:${type}`, f && `:${f}`, value === null ? 'nil' : value].filter((field) => field !== undefined).join('\t')}`,
+    nilIsValue: true,
+    hasNoise: true,
+  },
+}
+
+describe.each(Object.entries(formats))('a damaged file in %s', (format, { event, line, file, initial = null, nilIsValue, hasNoise }) => {
+  it('gets the verdict of what it still says, or is refused', () => {
+    const seen = { holds: 0, violated: 0, refused: 0, unknown: 0 }
+    fc.assert(
+      fc.property(histories, damages, (history, damage) => {
+        const lines = damaged(event === undefined ? history : history.map(event), damage)
+        const text = file?.(lines.map(line)) ?? lines.map((one) => `${line(one)}\n`).join('')
+        const path = join(folder, 'history')
+        writeFileSync(path, text)
+        let found: { verdict: string; operations: number } | undefined
+        const error = errorOf(() => {
+          const { judgements } = verifyFile(path, { file: 'h', format: format as FormatName, evidence: 'any' })
+          found = { verdict: judgements[0]?.verdict ?? '', operations: judgements[0]?.operations ?? 0 }
+        })
+        // What has no name is no event of a log.
+        const whole = slowlyRead(hasNoise ? lines.filter(({ f }) => f !== undefined) : lines, initial, nilIsValue)
+        const right =
+          whole === 'unclear' && hasNoise ? slowlyRead(lines.toSpliced(damage.line % lines.length, 1), initial, nilIsValue) : whole
+        if (found === undefined) {
+          seen.refused++
+          expect(damage.kind === 'none' ? `${error}\n${text}` : '').toBe('')
+          return
+        }
+        seen[found.verdict as keyof typeof seen]++
+        expect({ text, ...found }).toEqual({ text, ...(right === 'unclear' ? { verdict: 'unclear' } : right) })
+      }),
+      { seed: 7, numRuns: effort(400) },
+    )
+    // The damages leave much to judge.
+    for (const count of [seen.holds, seen.violated, seen.refused]) expect(count).toBeGreaterThan(effort(15))
+  })
+})

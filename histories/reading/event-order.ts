@@ -1,0 +1,126 @@
+/**
+ * The order in which events happened: that of the file where their indexes rise, else that of their times. Files of several clients that
+ * were put together one after another are in neither.
+ */
+import { HistoryError } from '../../core/history-error.ts'
+import type { HistoryEvent, Value } from '../../properties/index.ts'
+import type { RawEvent } from '../formats/raw-event.ts'
+import { quoted } from '../formats/text-source.ts'
+import { momentOf } from '../formats/time-unit.ts'
+import { groupByTime, type TieBreaker } from './ties.ts'
+
+/** For readers that hold the events, and put them in order, this is no error. */
+export class OrderError extends HistoryError {}
+
+/** Takes the events of clients as they stand in the file, and finds out whether that is the order in which they happened. */
+export class EventOrder {
+  readonly #refuse: (raw: RawEvent, message: string) => HistoryError
+  #hasIndexes = true
+  #hasEqualTimes = false
+  #index = Number.NEGATIVE_INFINITY
+  #latest = Number.NEGATIVE_INFINITY
+  /** The latest of the times that have another name. */
+  #misnamed = Number.NEGATIVE_INFINITY
+  /** The first event without a time. */
+  #timeless: RawEvent | null = null
+  /** The first event whose place in the file is not its place in the history. */
+  #misplaced: RawEvent | null = null
+
+  constructor(refuse: (raw: RawEvent, message: string) => HistoryError) {
+    this.#refuse = refuse
+  }
+
+  /** @throws HistoryError where nothing tells the order */
+  add(raw: RawEvent, time: number | undefined): void {
+    const index = typeof raw.index === 'number' ? raw.index : undefined
+    const indexFalls = index !== undefined && index <= this.#index
+    if (index === undefined || indexFalls) this.#hasIndexes = false
+    this.#index = index ?? this.#index
+    if (time === undefined) {
+      this.#timeless ??= raw
+      this.#addMisnamed(raw)
+    } else {
+      if (time < this.#latest) this.#misplaced ??= raw
+      this.#hasEqualTimes ||= time === this.#latest
+      this.#latest = Math.max(this.#latest, time)
+    }
+    if (indexFalls && time === undefined) this.#misplaced ??= raw
+    if (this.isOfFile || this.#timeless === null || this.#misplaced === null) return
+    const { line } = this.#timeless
+    throw this.#refuse(
+      this.#misplaced,
+      `found an event older than others above it, and the events cannot be sorted: that of line ${line} has no time; give every event its time`,
+    )
+  }
+
+  /** Whether every event so far has an index, and these rise. */
+  get hasIndexes(): boolean {
+    return this.#hasIndexes
+  }
+
+  /** Whether there are equal times, and indexes that do not rise: only the whole file shows if these indexes order the ties. */
+  get needsIndexOrder(): boolean {
+    return this.#hasEqualTimes && !this.#hasIndexes && this.#index > Number.NEGATIVE_INFINITY && this.#timeless === null
+  }
+
+  /** Whether the events so far happened in the order of the file. */
+  get isOfFile(): boolean {
+    return this.#hasIndexes || this.#misplaced === null
+  }
+
+  /** For readers that cannot wait for the rest of the file. */
+  get misplaced(): OrderError | null {
+    if (this.isOfFile || this.#misplaced === null) return null
+    const { code, message } = this.#refuse(
+      this.#misplaced,
+      'found an event older than others above it, and a streamed file cannot be sorted; sort it by time first, or add --no-stream',
+    )
+    return new OrderError(code, message)
+  }
+
+  /** For readers that need times: what is wrong with the first event that has none. */
+  get timeless(): HistoryError | null {
+    if (this.#timeless === null) return null
+    const { name } = this.#timeless.misnamed?.time ?? {}
+    const remedy = name === undefined ? 'give every event its time' : `rename ${quoted(name)} to time`
+    return this.#refuse(this.#timeless, `found an event without a time; ${remedy}`)
+  }
+
+  #addMisnamed(raw: RawEvent): void {
+    const { name, value } = raw.misnamed?.time ?? {}
+    const moment = momentOf(value)
+    if (moment === null) return
+    const time = Number(moment)
+    if (time < this.#misnamed && !this.#hasIndexes)
+      throw this.#refuse(raw, `found events that are not sorted by ${name}, and have no time; rename ${name} to time`)
+    this.#misnamed = Math.max(this.#misnamed, time)
+  }
+}
+
+/** An event with the `index` field that its file gives it. */
+export interface IndexedEvent {
+  readonly event: HistoryEvent<Value>
+  readonly fileIndex: number | undefined
+}
+
+/** Sorts events by time. Equal times are ordered by the indexes of the file if these number the whole history, otherwise by `ties`. */
+export function sortByTime(events: readonly IndexedEvent[], ties: TieBreaker): HistoryEvent<Value>[] {
+  const byTime = events.toSorted((a, b) => (a.event.time ?? 0) - (b.event.time ?? 0))
+  ties.reset()
+  const sorted = orderByIndex(byTime) ?? Array.from(groupByTime(byTime.map(({ event }) => event)), (group) => ties.arrange(group)).flat()
+  // Times count from the first event, which may not have been the first of the file.
+  const origin = Math.min(0, sorted[0]?.time ?? 0)
+  return sorted.map((event, index) => ({ ...event, index, time: (event.time ?? 0) - origin }))
+}
+
+/** Returns null unless the indexes are distinct and agree with the times and with the order of each process. */
+function orderByIndex(byTime: readonly IndexedEvent[]): HistoryEvent<Value>[] | null {
+  const latest = new Map<number | string, number>()
+  for (const { event, fileIndex } of byTime) {
+    if (fileIndex === undefined || fileIndex <= (latest.get(event.process) ?? Number.NEGATIVE_INFINITY)) return null
+    latest.set(event.process, fileIndex)
+  }
+  const sorted = byTime.toSorted((a, b) => (a.fileIndex as number) - (b.fileIndex as number))
+  const agrees = sorted.every(({ event, fileIndex }, i) => fileIndex !== sorted[i - 1]?.fileIndex && event.time === byTime[i]?.event.time)
+  return agrees ? sorted.map(({ event }) => event) : null
+}

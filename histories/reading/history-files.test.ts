@@ -1,0 +1,382 @@
+/** Which values events have, in which order they happened, and in which unit their times are: each of these can turn a verdict round. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, describe, expect, it } from 'vitest'
+import { lease, mutex, queue, type Spec } from '../../properties/index.ts'
+import { errorOf, readText, shortly } from '../testing/read-text.ts'
+import { type VerifyFileOptions, verifyFile } from '../verdicts/verify-file.ts'
+import { verifyTransactionsFile } from '../verdicts/verify-transactions.ts'
+import { verifyWorkloadFile } from '../verdicts/verify-workload.ts'
+import { readTransactionsFile } from './read-transactions.ts'
+
+const folder = mkdtempSync(join(tmpdir(), 'history-files-'))
+afterAll(() => rmSync(folder, { recursive: true }))
+
+function saved(text: string, file = 'h'): { path: string; file: string } {
+  const path = join(folder, file)
+  writeFileSync(path, text)
+  return { path, file }
+}
+
+/** The verdict, or the error. */
+function judged(text: string, options: VerifyFileOptions = {}): string {
+  let verdict = ''
+  const error = errorOf(() => {
+    const { path, file } = saved(text)
+    const [judgement] = verifyFile(path, { file, ...options }).judgements
+    verdict = `${judgement?.verdict} of ${judgement?.operations}`
+  })
+  return verdict === '' ? error : verdict
+}
+
+type Row = readonly [process: number | string | undefined, type: string, f: string, value?: unknown, time?: number]
+
+/** Lines of JSON; what is undefined is left out. */
+function lines(...rows: readonly Row[]): string {
+  return rows.map(([process, type, f, value, time]) => `${JSON.stringify({ process, type, f, value, time })}\n`).join('')
+}
+
+const edn = (...rows: readonly string[]): string => rows.map((row) => `{:process ${row}}\n`).join('')
+
+describe('a value that is missing', () => {
+  const written: Row[] = [
+    [0, 'invoke', 'write', 5],
+    [0, 'ok', 'write'],
+  ]
+
+  it.each([
+    ['a read', lines(...written, [1, 'invoke', 'read'], [1, 'ok', 'read']), {}, 'h:4:1: found a completed read without a value'],
+    [
+      'a dequeue',
+      lines([0, 'invoke', 'dequeue'], [0, 'ok', 'dequeue']),
+      { spec: queue as unknown as Spec },
+      'h:2:1: found a completed dequeue without a value',
+    ],
+    ['a write that is open', lines([0, 'invoke', 'write'], [1, 'invoke', 'read']), {}, 'h:1:1: found a write without a value'],
+    ['a write that crashed', lines([0, 'invoke', 'write'], [0, 'info', 'write']), {}, 'h:1:1: found a write without a value'],
+    [
+      'a read whose result has another name',
+      lines(...written, [1, 'invoke', 'read', null], [1, 'ok', 'read', null]).replace(/null}\n$/, 'null,"result":9}'),
+      {},
+      'h:4:1: found a completed read without a value; rename result to value',
+    ],
+  ] as const)('of %s is an error, held or streamed', (_, text, options, message) => {
+    for (const stream of [false, true]) expect(judged(text, { ...options, stream })).toContain(message)
+  })
+
+  it('is none where an operation needs none', () => {
+    expect(judged(lines(...written))).toBe('holds of 1')
+    const locked = lines([0, 'invoke', 'acquire'], [0, 'ok', 'acquire'], [0, 'invoke', 'release'], [0, 'ok', 'release'])
+    expect(judged(locked, { spec: mutex as unknown as Spec })).toBe('holds of 2')
+  })
+
+  it('of a workload is an error, too', () => {
+    const { path } = saved(lines([0, 'invoke', 'add', 1], [0, 'ok', 'add', 1], [0, 'invoke', 'read'], [0, 'ok', 'read']))
+    expect(errorOf(() => verifyWorkloadFile(path, { file: 'h', model: 'set' }))).toContain('h:4:1: found a completed read without a value')
+  })
+})
+
+describe('an argument that only the completion names', () => {
+  it.each([false, true])('is that of the operation; streamed: %s', (stream) => {
+    const read = (value: number): string => edn('1 :type :invoke :f :read', `1 :type :ok :f :read :value ${value}`)
+    const write = edn('0 :type :invoke :f :write :value nil', '0 :type :ok :f :write :value 7')
+    expect(judged(write + read(7), { stream })).toBe('holds of 2')
+    expect(judged(write + read(8), { stream })).toBe('violated of 2')
+    expect(judged(write.replace(':value nil', '') + read(7), { stream })).toBe('holds of 2')
+    // One that crashed names it as well.
+    expect(judged(write.replace(':ok', ':info') + read(7), { stream })).toBe('holds of 2')
+  })
+})
+
+describe('an argument of a workload that only the completion names', () => {
+  it('is that of the operation', () => {
+    const text = lines([0, 'invoke', 'add', null], [0, 'ok', 'add', 7], [0, 'invoke', 'read', null], [0, 'ok', 'read', [7]])
+    expect(verifyWorkloadFile(saved(text).path).decision.verdict).toBe('holds')
+    expect(verifyWorkloadFile(saved(text.replace('[7]', '[8]')).path).decision.verdict).toBe('violated')
+  })
+})
+
+describe('a field under another name', () => {
+  it.each([
+    ['{"process":0,"type":"invoke","f":"write","val":1}', 'the field val, but no value; rename it to value'],
+    ['{"client":0,"type":"invoke","f":"write","value":1}', 'the field client, but no process; rename it to process'],
+    ['{"process":0,"event":"invoke","f":"write","value":1}', 'the field event, but no type; rename it to type'],
+    ['{"process":0,"type":"invoke","operation":"write","value":1}', 'the field operation, but no f; rename it to f'],
+    ['{"Process":0,"Type":"invoke","F":"write","Value":1}', 'the field Type, but no type; rename it to type'],
+    ['{"process":0,"type":"invoke","f":"write","vlaue":1}', 'the field vlaue, but no value; rename it to value'],
+    ['{:process 0, :type :invoke, :f :write, :arg 1}', 'the field arg, but no value; rename it to value'],
+    [
+      '{"process":0,"type":"invoke","f":"write","value":1,"k":"x"}\n{"process":1,"type":"invoke","f":"write","value":1,"k":"y"}',
+      'the field k, but no key; rename it to key',
+    ],
+    [
+      '{"counterpoint":"history","version":1,"events":[{"process":0,"type":"invoke","f":"write","val":1}]}',
+      'the field val, but no value; rename it to value',
+    ],
+  ])('is refused with both names: %s', (text, message) => {
+    expect(errorOf(() => readText(text))).toMatch(/^history-syntax h:\d:\d+: found /)
+    expect(errorOf(() => readText(text))).toContain(message)
+  })
+
+  it('does not matter beside the field itself, nor where nothing is missing', () => {
+    const text = '{"process":0,"type":"invoke","f":"write","value":1,"val":2,"client":"a","op":"x","k":"x","ts":"noon","result":null}\n'
+    expect(shortly(readText(text + text.replace('invoke', 'ok')).history)).toEqual(['0 invoke write 1', '0 ok write 1'])
+  })
+})
+
+describe('the order of events', () => {
+  // A write of 2 ends before a read of 1 begins, and a read of 2 before it is written; each in its own file.
+  const writer: Row[] = [
+    ['a', 'invoke', 'write', 1, 100],
+    ['a', 'ok', 'write', 1, 200],
+    ['a', 'invoke', 'write', 2, 500],
+    ['a', 'ok', 'write', 2, 600],
+  ]
+  const reader = (value: number, from: number): Row[] => [
+    ['b', 'invoke', 'read', null, from],
+    ['b', 'ok', 'read', value, from + 50],
+  ]
+
+  it('is that of time, however the files of clients were joined', () => {
+    for (const [value, from, verdict] of [
+      [1, 300, 'holds of 3'],
+      [1, 700, 'violated of 3'],
+      [2, 300, 'violated of 3'],
+      [2, 700, 'holds of 3'],
+    ] as const) {
+      expect(judged(lines(...writer, ...reader(value, from)))).toBe(verdict)
+      expect(judged(lines(...reader(value, from), ...writer))).toBe(verdict)
+    }
+  })
+
+  it('is that of the file where indexes rise', () => {
+    const text = lines(...writer, ...reader(1, 300))
+    const numbered = (numberOf: (i: number) => number): string =>
+      text
+        .trimEnd()
+        .split('\n')
+        .map((line, i) => `${line.slice(0, -1)},"index":${numberOf(i)}}`)
+        .join('\n')
+    expect(judged(numbered((i) => 2 * i))).toBe('violated of 3')
+    expect(judged(numbered((i) => i % 4))).toBe('holds of 3')
+    const timeless = numbered((i) => i % 4).replace(/"time":\d+,/g, '')
+    expect(judged(timeless)).toContain(
+      'h:5:1: found an event older than others above it, and the events cannot be sorted: that of line 1 has no time',
+    )
+  })
+
+  it('puts calls before returns at one time, as far as the order of each process allows', () => {
+    const text = lines(
+      ['a', 'invoke', 'write', 1, 10],
+      ['a', 'ok', 'write', 1, 20],
+      ['a', 'invoke', 'write', 2, 20],
+      ['a', 'ok', 'write', 2, 30],
+      ['b', 'invoke', 'read', null, 20],
+      ['b', 'ok', 'read', 1, 30],
+    )
+    expect(shortly(readText(text).history).map((event) => event.replace(/ (write|read).* at/, ''))).toEqual([
+      'a invoke 0',
+      'b invoke 10',
+      'a ok 10',
+      'a invoke 10',
+      'a ok 20',
+      'b ok 20',
+    ])
+  })
+
+  it('is any order of equal times that explains the history', () => {
+    const overwriting = (end: number): Row[] => [
+      ['a', 'invoke', 'write', 1, 0],
+      ['a', 'ok', 'write', 1, 1],
+      ['a', 'invoke', 'write', 2, 2],
+      ['a', 'ok', 'write', 2, end],
+      ['a', 'invoke', 'write', 3, end],
+      ['a', 'ok', 'write', 3, 9],
+    ]
+    const reading: Row[] = [
+      ['b', 'invoke', 'read', null, 3],
+      ['b', 'ok', 'read', 1, 5],
+      ['b', 'invoke', 'read', null, 5],
+      ['b', 'ok', 'read', 1, 8],
+    ]
+    expect(judged(lines(...overwriting(5), ...reading))).toBe('holds of 5')
+    expect(judged(lines(...overwriting(4), ...reading))).toBe('violated of 5')
+    expect(judged(lines(...overwriting(6), ...reading))).toBe('holds of 5')
+  })
+
+  it('is left open for transactions and workloads, too', () => {
+    const late = (f: string, written: unknown, read: unknown, ms: number): string =>
+      lines(
+        ['a', 'invoke', f === 'txn' ? f : 'add', written, 1],
+        ['a', 'ok', f === 'txn' ? f : 'add', written, 5],
+        ['b', 'invoke', f, read, 3],
+        ['b', 'ok', f, read, 5],
+        ['b', 'invoke', f, read, ms],
+        ['b', 'ok', f, read, 7],
+      )
+    const strict = (ms: number): unknown => {
+      const { path } = saved(late('txn', [['w', 'x', 1]], [['r', 'x', null]], ms))
+      return verifyTransactionsFile(path, { levels: ['strict-serializable'] }).judgement.levels[0]?.verdict
+    }
+    expect([strict(5), strict(6)]).toEqual(['holds', 'violated'])
+    const counted = (ms: number): unknown => verifyWorkloadFile(saved(late('read', 1, 0, ms)).path, { model: 'counter' }).decision.verdict
+    expect([counted(5), counted(6)]).toEqual(['holds', 'violated'])
+  })
+
+  it('cannot be found out where only some events have a time, or another name for it', () => {
+    const rows = [...writer, ...reader(1, 300)]
+    const partly = lines(...rows.map((row, i): Row => (i === 2 ? [row[0], row[1], row[2], row[3]] : row)))
+    expect(judged(partly)).toContain(
+      'h:5:1: found an event older than others above it, and the events cannot be sorted: that of line 3 has no time',
+    )
+    expect(judged(lines(...rows).replaceAll('"time"', '"ts"'))).toContain('h:5:1: found events that are not sorted by ts, and have no time')
+    expect(judged(lines(...writer, ...reader(1, 700)).replaceAll('"time"', '"ts"'))).toBe('violated of 3')
+  })
+
+  it('is required of a file that is streamed', () => {
+    expect(judged(lines(...writer, ...reader(1, 300)), { stream: true })).toContain(
+      'h:5:1: found an event older than others above it, and a streamed file cannot be sorted',
+    )
+  })
+
+  it('of transactions is that of time, too', () => {
+    const { path } = saved(
+      lines(
+        ['a', 'invoke', 'txn', [['r', 'x', null]], 500],
+        ['a', 'ok', 'txn', [['r', 'x', 1]], 600],
+        ['b', 'invoke', 'txn', [['w', 'x', 1]], 100],
+        ['b', 'ok', 'txn', [['w', 'x', 1]], 200],
+      ),
+    )
+    expect([...readTransactionsFile(path).table.began]).toEqual([0, 2])
+    expect(verifyTransactionsFile(path, { levels: ['strict-serializable'] }).judgement.levels[0]?.verdict).toBe('holds')
+  })
+
+  describe('of several files', () => {
+    const merged = (first: string, ...others: string[]): string =>
+      judged(first, { merge: others.map((text, i) => saved(text, `other ${i}`)) })
+
+    it('is that of their times', () => {
+      expect(merged(lines(...writer), lines(...reader(1, 300)))).toBe('holds of 3')
+      expect(merged(lines(...reader(1, 700)), lines(...writer))).toBe('violated of 3')
+      // Beyond 2^53, and in another unit.
+      const late = (rows: readonly Row[]): string => lines(...rows).replace(/"time":(\d+)/g, '"time":1700000000000000$1')
+      expect(merged(late(writer), late(reader(1, 300)))).toBe('holds of 3')
+      expect(merged(late(writer), late(reader(1, 700)))).toBe('violated of 3')
+    })
+
+    it('takes a file without processes for one client', () => {
+      const nameless = (rows: readonly Row[]): string => lines(...rows.map(([, ...row]): Row => [undefined, ...row]))
+      expect(merged(nameless(writer), nameless(reader(1, 700)))).toBe('violated of 3')
+    })
+
+    it('splits keys where any of the files shows them', () => {
+      const write = lines([0, 'invoke', 'write', ['x', 1], 1], [0, 'ok', 'write', ['x', 1], 2])
+      const read = lines([1, 'invoke', 'read', ['x', null], 3], [1, 'ok', 'read', ['x', 1], 4])
+      expect(merged(write, read)).toBe('holds of 2')
+    })
+
+    it.each([
+      ['the same process', lines(...writer), 'other 0: process a also occurs in h'],
+      ['no times', lines(['c', 'invoke', 'read', null]), 'other 0:1:1: found an event without a time; give every event its time'],
+      ['other names for times', lines(...reader(1, 300)).replaceAll('"time"', '"ts"'), 'found an event without a time; rename ts to time'],
+      ['another format', edn('1 :type :invoke :f :read :time 5'), 'other 0: its format is jepsen-edn, but that of h is jepsen-json'],
+    ])('is refused with %s', (_, text, message) => {
+      expect(merged(lines(...writer), text)).toContain(message)
+    })
+
+    it('is not streamed', () => {
+      expect(judged(lines(...writer), { stream: true, merge: [saved(lines(...reader(1, 300)), 'other')] })).toContain(
+        'option files are merged as a whole',
+      )
+    })
+  })
+})
+
+describe('events without processes', () => {
+  const held = lines([undefined, 'invoke', 'acquire', null], [undefined, 'ok', 'acquire', null])
+
+  it('are taken for one client, which is said', () => {
+    const { path } = saved(held.replaceAll('acquire', 'write'))
+    expect(verifyFile(path)).toMatchObject({ isOneClient: true, judgements: [{ verdict: 'holds' }] })
+  })
+
+  it('are refused where it matters who does what', () => {
+    expect(judged(held, { spec: mutex as unknown as Spec })).toContain('h: the events have no process, which the check of a mutex needs')
+  })
+})
+
+describe('the unit of times', () => {
+  /** Overwritten for 3 s, 1 is read; an operation takes 4 ms. */
+  const stale = (start: number, unit: number): string =>
+    lines(
+      ...(
+        [
+          [0, 'invoke', 'write', 1, 0],
+          [0, 'ok', 'write', 1, 4],
+          [0, 'invoke', 'write', 2, 8],
+          [0, 'ok', 'write', 2, 12],
+          [1, 'invoke', 'read', null, 3012],
+          [1, 'ok', 'read', 1, 3016],
+        ] as const
+      ).map(([process, type, f, value, ms]): Row => [process, type, f, value, start + ms * unit]),
+    )
+  const within = (seconds: number): VerifyFileOptions => ({ levels: ['bounded-staleness'], deltaNs: seconds * 1e9 })
+  const dated = stale(1_766_000_000_000, 1).replace(/"time":(\d+)/g, (_, ms) => `"time":"${new Date(Number(ms)).toISOString()}"`)
+
+  it.each([
+    ['nanoseconds since the start', stale(0, 1e6), {}],
+    ['milliseconds since 1970', stale(1_766_000_000_000, 1), {}],
+    ['milliseconds since the start, as said', stale(0, 1), { timeUnit: 'ms' }],
+    ['microseconds since 1970, as said', stale(1_766_000_000_000_000, 1000), { timeUnit: 'us' }],
+    ['seconds since 1970', stale(1_766_000_000, 0.001), {}],
+    ['dates', dated, {}],
+    ['milliseconds since 1970, as texts', stale(1_766_000_000_000, 1).replace(/"time":(\d+)/g, '"time":"$1"'), {}],
+    ['dates without a zone, which need no unit', dated.replaceAll('Z"', '"'), { timeUnit: 'ms' }],
+  ] as const)('is found: %s', (_, text, options) => {
+    expect(judged(text, { ...within(2.9), ...options })).toBe('violated of 3')
+    expect(judged(text, { ...within(3.1), ...options })).toBe('holds of 3')
+  })
+
+  it('is that of every digit of a date, in its zone', () => {
+    const times = (...given: string[]): unknown =>
+      readText(
+        given.map((time, process) => `${JSON.stringify({ process, type: 'invoke', f: 'read', value: null, time })}\n`).join(''),
+      ).history.map(({ time }) => time)
+    expect(times('2026-12-01T10:00:00.123456789Z', '2026-12-01 12:00:00,123456790+02:00', '2026-12-01T10:00:01z')).toEqual([
+      0, 1, 876_543_211,
+    ])
+  })
+
+  it('cannot be told of dates among numbers, nor of other texts', () => {
+    const mixed = `${dated}${lines([2, 'invoke', 'read', null, 1_766_000_004_000])}`
+    expect(judged(mixed)).toContain('h:7:1: found the time 1766000004000, expected one as in the events before')
+    const expected = 'expected nanoseconds as a number, or a date such as'
+    expect(judged(dated.replace(/2025-[^"]+/, 'yesterday'))).toContain(`h:1:1: found the time yesterday, ${expected}`)
+    expect(judged(dated.replace('2025-12-', '2025-13-'))).toContain(expected)
+  })
+
+  it('leaves open what depends on it where nobody can tell', () => {
+    const text = stale(1_766_000_000_000_000, 1000)
+    expect(judged(text, within(2.9))).toBe('inapplicable of 3')
+    expect(judged(text)).toBe('violated of 3')
+    const { path } = saved(text)
+    expect(verifyFile(path, within(1)).judgements[0]?.decision).toMatchObject({ reason: expect.stringContaining('--time-unit us') })
+  })
+
+  it('leaves open whether a read is stale where there are no times', () => {
+    expect(judged(stale(0, 1).replace(/,"time":\d+/g, ''), within(1))).toBe('inapplicable of 3')
+  })
+
+  it('counts for leases', () => {
+    const text = lines(
+      [0, 'invoke', 'acquire', 5000, 0],
+      [0, 'ok', 'acquire', null, 2],
+      [1, 'invoke', 'acquire', 5000, 4000],
+      [1, 'ok', 'acquire', null, 4002],
+    )
+    expect(judged(text, { spec: lease as unknown as Spec, timeUnit: 'ms' })).toBe('violated of 2')
+    expect(judged(text, { spec: lease as unknown as Spec, timeUnit: 's' })).toBe('holds of 2')
+  })
+})

@@ -1,0 +1,175 @@
+/** Opens the history in a file, or in several that have a part of it each, with its events in the order in which they happened. */
+import { statSync } from 'node:fs'
+import { HistoryError } from '../../core/history-error.ts'
+import type { OptionNames } from '../../core/history-options.ts'
+import type { HistoryEvent, Reading, Spec, Value } from '../../properties/index.ts'
+import { ReadNotes } from '../formats/read-notes.ts'
+import type { SetAside } from '../formats/text-source.ts'
+import type { TimesRead } from '../formats/time-unit.ts'
+import { sortByTime } from './event-order.ts'
+import { fileChunks } from './file-chunks.ts'
+import { mendedInAll } from './repairs.ts'
+import { eventsOfParts, type FilePart, openParts } from './merged-files.ts'
+import { type OpenFile, type OpenHistory, openFile, type ReadOptions, readInOrder, readOptionNames, streamed } from './read.ts'
+import type { TieBreaker } from './ties.ts'
+import { watched } from './watched.ts'
+
+export interface ReadFileOptions extends Partial<ReadOptions> {
+  /** Further files of the same history, such as one of each client. Their events are put in order by their times. */
+  readonly merge?: readonly FilePart[]
+  /** How much of the history is read, from 0 to 1, and how many events that were. */
+  readonly onProgress?: (share: number, events: number) => void
+}
+
+export const readFileOptionNames: OptionNames<ReadFileOptions> = { ...readOptionNames, merge: true, onProgress: true }
+
+export interface HistoryFiles extends OpenHistory {
+  readonly file: string
+  readonly times: TimesRead
+  readonly ties: TieBreaker
+  /** What is known once all events are read. */
+  readonly found: () => FoundInFiles
+  /** @throws HistoryError for a read without its result */
+  readonly requireReads: () => void
+  /**
+   * @param isWhole whether all events are read
+   * @throws HistoryError for a value or a process that the events lack, and that the specification needs
+   */
+  readonly requireFor: (spec: Spec, reading: Reading, isWhole: boolean) => void
+}
+
+export interface FoundInFiles {
+  /** Whether the events stood in another order, and were put in that of their times. */
+  readonly isSorted: boolean
+  /** Whether no event says its process. */
+  readonly isOneClient: boolean
+  /** What is wrong with the first event that has no time. */
+  readonly timeless: HistoryError | null
+  /** Whether every event has an index, and these rise. */
+  readonly hasIndexes: boolean
+  /** Whether a file that was streamed has events with equal times that only sorting it by index can order. */
+  readonly needsIndexOrder: boolean
+}
+
+/** What errors and verdicts call a history. */
+export function historyName(path: string, { file = path, merge = [] }: ReadFileOptions): string {
+  return [file, ...merge.map((part) => part.file)].join(' + ')
+}
+
+/**
+ * @param streams whether events are passed on as they are read; those in another order than that of time are then an error
+ * @throws HistoryError that names the file and the place in it
+ */
+export function openHistoryFiles(
+  path: string,
+  options: ReadFileOptions,
+  streams: boolean,
+  notes: ReadNotes = new ReadNotes(),
+): HistoryFiles {
+  const { merge = [], onProgress } = options
+  const parts = [{ path, file: options.file ?? path }, ...merge]
+  const file = historyName(path, options)
+  const size = parts.reduce((sum, part) => sum + sizeOfFile(part.path), 0)
+  let bytes = 0
+  let count = 0
+  const chunksOf = (part: FilePart): Iterable<Uint8Array> =>
+    watched(fileChunks(part.path, part.file), ({ length }) => {
+      bytes += length
+      onProgress?.(size === 0 ? 1 : Math.min(1, bytes / size), count)
+    })
+  const merged = merge.length > 0 ? openParts(parts, options, chunksOf, notes) : null
+  const opens = merged?.opens ?? parts.map((part) => openFile(chunksOf(part), { ...options, ...part }, { notes }))
+  const [first] = opens as [OpenFile]
+  let isSorted = merged !== null
+  const isOneClient = (): boolean => merged === null && first.clients.isOneClient
+  const eventsOf = (open: OpenFile): Iterable<HistoryEvent<Value>> => watched(open.events, () => count++)
+  /** Reads all events before it yields the first. */
+  function* held(): Generator<HistoryEvent<Value>, void, undefined> {
+    if (merged !== null) {
+      yield* sortByTime(eventsOfParts(parts, opens, eventsOf), first.ties)
+      return
+    }
+    const read = readInOrder(first, eventsOf(first))
+    isSorted = read.isSorted
+    yield* read.history
+  }
+  return {
+    ...first,
+    file,
+    times: merged?.times ?? first.times,
+    events: streams ? streamed(eventsOf(first), first.clients) : held(),
+    get line() {
+      return first.line
+    },
+    get warnings() {
+      return first.warnings
+    },
+    get setAside() {
+      return together(opens.map(({ setAside }, i) => ({ file: (parts[i] as FilePart).file, setAside })))
+    },
+    get mended() {
+      return mendedInAll(opens.map(({ mended }) => mended))
+    },
+    get annotations() {
+      return opens.flatMap(({ annotations }) => annotations)
+    },
+    found: () => ({
+      isSorted,
+      isOneClient: isOneClient(),
+      timeless: first.clients.order.timeless,
+      hasIndexes: merged === null && first.clients.order.hasIndexes,
+      needsIndexOrder: streams && first.clients.order.needsIndexOrder,
+    }),
+    requireReads: () => {
+      for (const { clients } of opens) clients.missing.requireReads()
+    },
+    requireFor: (spec, reading, isWhole) => {
+      for (const { clients } of opens) clients.missing.requireFor(spec, reading, isWhole)
+      if (spec.perProcess && isOneClient())
+        throw new HistoryError(
+          'history-events',
+          `${file}: the events have no process, which the check of a ${spec.name} needs; give every event its process`,
+        )
+    },
+  }
+}
+
+/** Warnings about reading options that had no effect on this history. Call it after all events are read. */
+export function describeUnusedReadOptions(open: HistoryFiles, { ties, timeUnit, independent, renumber }: ReadFileOptions): string[] {
+  const { timeless, hasIndexes } = open.found()
+  const hasTimes = timeless === null && open.timed
+  const whyNoTies = !hasTimes
+    ? 'the events have no times'
+    : hasIndexes
+      ? 'the indexes order the events'
+      : 'no equal times are left to order'
+  return describeUnusedOptions([
+    ['--ties', ties !== undefined && open.format !== 'polylin' && !open.ties.hasTies, whyNoTies],
+    ['--time-unit', timeUnit !== undefined && !hasTimes, 'the events have no times'],
+    [
+      independent ? '--independent' : '--no-independent',
+      independent !== undefined && open.independent === null,
+      `${open.format} has no tuples`,
+    ],
+    ['--renumber', renumber === true && open.mended.renumbered === 0, 'no process continues after an info'],
+  ])
+}
+
+export function describeUnusedOptions(options: readonly (readonly [flag: string, isUnused: boolean, reason: string])[]): string[] {
+  return options.flatMap(([flag, isUnused, reason]) => (isUnused ? [`The option ${flag} has no effect: ${reason}.`] : []))
+}
+
+/** What was set aside in the parts of one history; of several, with the file that the first line is in. */
+function together(parts: readonly { readonly file: string; readonly setAside: SetAside | null }[]): SetAside | null {
+  const found = parts.flatMap(({ file, setAside }) => (setAside === null ? [] : [{ file, ...setAside }]))
+  const [first] = found
+  if (first === undefined) return null
+  return {
+    lines: found.reduce((sum, { lines }) => sum + lines, 0),
+    first: parts.length === 1 ? first.first : { ...first.first, file: first.file },
+  }
+}
+
+export function sizeOfFile(path: string): number {
+  return statSync(path, { throwIfNoEntry: false })?.size ?? 0
+}

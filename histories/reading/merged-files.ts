@@ -1,0 +1,90 @@
+/** Several files with a part of one history each: they are read alike, and their events have processes and times that fit together. */
+import { HistoryError } from '../../core/history-error.ts'
+import type { HistoryEvent, Value } from '../../properties/index.ts'
+import { ReadNotes } from '../formats/read-notes.ts'
+import { HistoryClock, type TimesRead, type TimeUnit } from '../formats/time-unit.ts'
+import type { IndexedEvent } from './event-order.ts'
+import { fileChunks } from './file-chunks.ts'
+import { type OpenFile, openFile, type ReadOptions } from './read.ts'
+
+/** Of one history: the path of a file, and what errors call it. */
+export interface FilePart {
+  readonly path: string
+  readonly file: string
+}
+
+/**
+ * Opens the files by what the beginnings of all of them show, and with one clock.
+ * @throws HistoryError where they cannot be parts of one history
+ */
+export function openParts(
+  parts: readonly FilePart[],
+  options: Partial<ReadOptions>,
+  chunksOf: (part: FilePart) => Iterable<Uint8Array>,
+  notes: ReadNotes,
+): { readonly opens: OpenFile[]; readonly times: TimesRead } {
+  const looks = parts.map(({ path, file }) => {
+    const open = openFile(fileChunks(path, file), { ...options, file }, { notes: new ReadNotes(notes.context) })
+    open.close()
+    return { ...open, file }
+  })
+  const [first, ...others] = looks as [(typeof looks)[number], ...typeof looks]
+  const other = others.find(({ format, model }) => format !== first.format || model !== first.model)
+  if (other !== undefined)
+    throw new HistoryError(
+      'option',
+      `${other.file}: its format is ${other.format}, but that of ${first.file} is ${first.format}; merge files of the same format`,
+    )
+  const independent = options.independent ?? looks.some((look) => look.independent)
+  const timeUnit = unitOf(looks)
+  const clock = new HistoryClock(timeUnit, true)
+  const alike = { ...options, format: first.format, independent, timeUnit }
+  const doubtful = timeUnit === 'ns' ? (looks.find(({ times }) => times.doubtful !== null)?.times.doubtful ?? null) : null
+  return {
+    opens: parts.map((part) => openFile(chunksOf(part), { ...alike, file: part.file }, { clock, notes })),
+    times: { unit: timeUnit, doubtful },
+  }
+}
+
+/** All their events, file by file. */
+export function eventsOfParts(
+  parts: readonly FilePart[],
+  opens: readonly OpenFile[],
+  eventsOf: (open: OpenFile) => Iterable<HistoryEvent<Value>>,
+): IndexedEvent[] {
+  const events: IndexedEvent[] = []
+  const partOf = new Map<string, FilePart>()
+  for (const [i, open] of opens.entries()) {
+    const part = parts[i] as FilePart
+    const { file } = part
+    for (const read of eventsOf(open)) {
+      // A file without processes is one client, which has a new process after a crash.
+      const event = open.clients.isOneClient ? { ...read, process: `${file}${read.process || ''}` } : read
+      const process = String(event.process)
+      const before = partOf.get(process)
+      if (before === undefined) partOf.set(process, part)
+      else if (before !== part)
+        throw new HistoryError(
+          'history-events',
+          `${file}: process ${process} also occurs in ${before.file}; give every client its own process, or join the files of one client first`,
+        )
+      events.push({ event, fileIndex: open.fileIndex })
+    }
+    const { timeless } = open.clients.order
+    if (timeless !== null) throw timeless
+  }
+  return events
+}
+
+/** The unit that some of the files show, where no other contradicts it. */
+function unitOf(looks: readonly (OpenFile & { readonly file: string })[]): TimeUnit {
+  const timed = looks.filter(({ times }) => !times.areMissing)
+  const sure = timed.find(({ times }) => times.unit !== 'ns') ?? timed[0]
+  const unit = sure?.times.unit ?? 'ns'
+  const other = timed.find(({ times }) => times.unit !== unit && times.doubtful !== unit)
+  if (other === undefined) return unit
+  throw new HistoryError(
+    'option',
+    `${other.file}: its times seem to be in ${other.times.unit}, and those of ${sure?.file} in ${unit}; name the unit with --time-unit`,
+  )
+}

@@ -1,0 +1,138 @@
+/**
+ * Handles the fields that Jepsen's events do not define. Most are reported as ignored. One that may be a timestamp or may name the
+ * object raises an ambiguity, and takes the place of `time` or `key` when the file is read with the alternative meaning.
+ */
+import { equal } from '../../core/value.ts'
+import type { Value } from '../../properties/index.ts'
+import { isOutcomeField, memoizeByText, splitWords } from '../../properties/outcome-fields.ts'
+import type { RawEvent } from '../formats/raw-event.ts'
+import type { ReadNotes } from '../formats/read-notes.ts'
+import { quoted, type TextSource } from '../formats/text-source.ts'
+import { momentOf } from '../formats/time-unit.ts'
+import { isNemesis } from './independent.ts'
+
+const timeWord =
+  /^(?:\w*time\w*|ts|t|at|when|date|clock|epoch|ticks?|now|wall|mono\w*|unix\w*|[num]?s|secs?|seconds|(?:nano|micro|milli)\w*)$/
+const startWord = /^(?:start(?:ed)?|begin|began|call(?:ed)?|invoked?|sent|send)$/
+const endWord = /^(?:end(?:ed)?|finish(?:ed)?|stop(?:ped)?|return(?:ed)?|completed?|received?|recv)$/
+/** Words that make a number an identifier, a counter or a duration. */
+const notTimeWord =
+  /^(?:\w*id|seq\w*|index|idx|i|n|no|nr|num\w*|count\w*|line\w*|attempts?|retr\w+|term|version|rev\w*|offset|latency|duration|elapsed|took|timeout|ttl|deadline|size|bytes|port)$/
+const keyName =
+  /^(?:object|obj|register|reg|item|entity|resource|variable|var|path|bucket|table|collection|namespace|queue|topic|account|lock|counter|row|cell|slot|doc|document|key)(?: ?(?:id|name|key))?$/
+
+interface FieldRole {
+  /** Shared by the fields of one clock, such as `start_ms` and `end_ms`; null if the field cannot be a timestamp. */
+  readonly clock: string | null
+  readonly isNamedLikeTime: boolean
+  readonly edge: 'start' | 'end' | null
+  readonly mayBeKey: boolean
+}
+
+const roleOf = memoizeByText((name): FieldRole => {
+  const words = splitWords(name).split(' ')
+  const edge = words.some((word) => startWord.test(word)) ? 'start' : words.some((word) => endWord.test(word)) ? 'end' : null
+  const clock = words.filter((word) => !startWord.test(word) && !endWord.test(word)).join(' ')
+  return {
+    clock: words.some((word) => notTimeWord.test(word)) ? null : clock,
+    isNamedLikeTime: edge !== null || words.some((word) => timeWord.test(word)),
+    edge,
+    mayBeKey: keyName.test(words.join(' ')),
+  }
+})
+
+/** The evidence that a field is a timestamp which disagrees with the order of the lines. */
+interface ClockEvidence {
+  latest: number | bigint | string | null
+  /** The value at each open invocation, until one operation has shown that the field advances. */
+  readonly calls: Map<Value | undefined, number | bigint>
+  advances: boolean
+  /** The first line whose value does not exceed all before it. */
+  disagreesAt: number | null
+}
+
+const clocksLimit = 20
+
+export class OtherFields {
+  readonly #source: TextSource
+  readonly #notes: ReadNotes
+  readonly #clocks = new Map<string, ClockEvidence>()
+  readonly #firstKeys = new Map<string, Value>()
+
+  constructor(source: TextSource, notes: ReadNotes) {
+    this.#source = source
+    this.#notes = notes
+  }
+
+  *apply(events: Iterable<RawEvent>): Generator<RawEvent, void, undefined> {
+    for (const event of events) {
+      if (event.others !== undefined && !isNemesis(event.process)) this.#inspect(event, event.others)
+      yield event
+    }
+  }
+
+  #inspect(event: RawEvent, others: ReadonlyMap<string, Value>): void {
+    const needsTime = (event.time ?? null) === null && event.index === undefined
+    for (const [name, value] of others) {
+      // The completion's own outcome fields are interpreted with it.
+      if (value === null || isOutcomeField(name)) continue
+      this.#notes.ignoreField(name)
+      const role = roleOf(name)
+      if (role.mayBeKey) this.#inspectKey(event, name, value)
+      else if (needsTime && role.clock !== null && role.edge !== (event.type === 'invoke' ? 'end' : 'start'))
+        this.#inspectTime(event, name, value, role)
+    }
+  }
+
+  #inspectKey(event: RawEvent, name: string, value: Value): void {
+    const id = `key ${name}`
+    const first = this.#firstKeys.get(name)
+    if (first === undefined) this.#firstKeys.set(name, value)
+    else if (!equal(first, value))
+      this.#notes.raise(id, () => ({
+        place: `${this.#source.file}:${event.line}`,
+        question: `whether the field ${quoted(name)} names the object of an operation`,
+        remedy: 'make it the key or a part of the key, or remove it',
+        threatens: 'both',
+      }))
+    if (this.#notes.usesAlternative(id)) event.key = event.key === undefined ? value : [value, event.key]
+  }
+
+  #inspectTime(event: RawEvent, name: string, value: Value, { clock, isNamedLikeTime }: FieldRole): void {
+    const id = `time ${clock}`
+    const moment = momentOf(typeof value === 'string' && /^\d+\.\d+$/.test(value) ? Number(value) : value)
+    if (moment === null && !(isNamedLikeTime && typeof value === 'string' && /\d:\d\d/.test(value))) return
+    if (!this.#clocks.has(id) && this.#clocks.size < clocksLimit)
+      this.#clocks.set(id, { latest: null, calls: new Map(), advances: isNamedLikeTime, disagreesAt: null })
+    const evidence = this.#clocks.get(id)
+    if (evidence === undefined) return
+    if (moment === null) {
+      this.#requireSortedText(event, name, value as string, evidence)
+      return
+    }
+    if (!evidence.advances) {
+      if (event.type === 'invoke') evidence.calls.set(event.process, moment)
+      else evidence.advances = moment > (evidence.calls.get(event.process) ?? moment)
+    }
+    if (evidence.latest === null || typeof evidence.latest === 'string' || moment > evidence.latest) evidence.latest = moment
+    else evidence.disagreesAt ??= event.line
+    if (evidence.advances && evidence.disagreesAt !== null)
+      this.#notes.raise(id, () => ({
+        place: `${this.#source.file}:${evidence.disagreesAt}`,
+        question: `whether the field ${quoted(name)} or the order of the lines gives the order of the events`,
+        remedy: `rename ${quoted(name)} to time, or remove it`,
+        threatens: 'both',
+      }))
+    if (this.#notes.usesAlternative(id)) event.time = moment
+  }
+
+  /** A date in an unsupported notation cannot be used as a time, but its text still shows that the lines are out of order. */
+  #requireSortedText({ line, column }: RawEvent, name: string, text: string, evidence: ClockEvidence): void {
+    const { latest } = evidence
+    if (typeof latest === 'string' && latest.length === text.length && text < latest) {
+      const remedy = `rename ${quoted(name)} to time, and write it as a number or a date such as 2026-12-01T10:00:00.123456Z`
+      throw this.#source.refuse(line, column, `found events that are not sorted by ${quoted(name)}, and have no time; ${remedy}`)
+    }
+    evidence.latest = text
+  }
+}

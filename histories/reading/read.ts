@@ -1,0 +1,396 @@
+/** Reads recorded histories of any known format; of large files, event by event, as they are asked for. */
+import { type OptionNames, requireOptions } from '../../core/history-options.ts'
+import type { History, HistoryEvent, Reading, Value } from '../../properties/index.ts'
+import { awditEvents } from '../formats/awdit.ts'
+import { counterpointEvents } from '../formats/counterpoint.ts'
+import { type FormatName, formats } from '../formats/formats.ts'
+import { jepsenEdnEvents } from '../formats/jepsen-edn.ts'
+import { jepsenJsonEvents } from '../formats/jepsen-json.ts'
+import { jepsenLogEvents } from '../formats/jepsen-log.ts'
+import { limoEvents } from '../formats/limo.ts'
+import { plumeEvents } from '../formats/plume.ts'
+import { polylinEvents, type Ties } from '../formats/polylin.ts'
+import { porcupineJsonEvents, readingOfPorcupineJson } from '../formats/porcupine-json.ts'
+import type { RawEvent } from '../formats/raw-event.ts'
+import { describeAmbiguity, ReadNotes } from '../formats/read-notes.ts'
+import { modelIn, type Recognized, recognize, unrecognized } from '../formats/recognize.ts'
+import { type SetAside, TextSource } from '../formats/text-source.ts'
+import { HistoryClock, type TimesRead, type TimeUnit, TimeUnitEvidence } from '../formats/time-unit.ts'
+import { nilIsValue } from '../formats/write.ts'
+import { ClientEvents } from './client-events.ts'
+import { CompletionOutcomes } from './completion-outcomes.ts'
+import { CompletionEvidence, withCalls } from './completions-alone.ts'
+import { type IndexedEvent, sortByTime } from './event-order.ts'
+import { fileChunks } from './file-chunks.ts'
+import { independentEvents, TupleEvidence } from './independent.ts'
+import type { Mended } from './repairs.ts'
+import { OtherFields } from './other-fields.ts'
+import { TieBreaker } from './ties.ts'
+
+export interface ReadOptions {
+  /** What errors call the history, usually the name of its file. */
+  readonly file: string
+  /** Instead of what the file looks like. */
+  readonly format?: FormatName
+  /** Whether two operations overlap if one ends at the time when the other begins; by default they do. */
+  readonly ties?: Ties
+  /** Whether values are tuples `[key value]` of several objects; by default the first events decide. */
+  readonly independent?: boolean
+  /** Of the times; by default nanoseconds, but for times since 1970 whose size shows another. */
+  readonly timeUnit?: TimeUnit
+  /** Whether a process that goes on after an `info` is another one from there on; by default that is an error. */
+  readonly renumber?: boolean
+}
+
+export const readOptionNames: OptionNames<ReadOptions> = {
+  file: true,
+  format: true,
+  ties: true,
+  independent: true,
+  timeUnit: true,
+  renumber: true,
+}
+
+export interface OpenHistory {
+  readonly format: FormatName
+  /** What the file says that it is a history of, by the name of a specification; `null` where it does not say. */
+  readonly model: string | null
+  /** How the programs that write this format mean what it leaves open. */
+  readonly reading: Reading
+  /** Whether the order of events is that of time; else it says nothing of events of two processes. */
+  readonly timed: boolean
+  /** The clients' events, each checked as it is asked for; can be iterated once. */
+  readonly events: Iterable<HistoryEvent<Value>>
+  /** The line of the event that `events` gave last. */
+  readonly line: number
+  /** Of the nemesis and its like, as far as `events` has come; an index is that of the client event that follows. */
+  readonly annotations: readonly HistoryEvent[]
+  /** The lines that hold no event, as far as `events` has come; `null` if there is none. */
+  readonly setAside: SetAside | null
+  /** What the history lacks, as far as `events` has come. */
+  readonly mended: Mended
+  /** Whether tuples `[key value]` are split into `key` and `value`; `null` in formats that have none. */
+  readonly independent: boolean | null
+  /** Fields that were ignored or are ambiguous, as far as `events` has come. Only `verifyFile` and its like resolve ambiguities. */
+  readonly warnings: readonly string[]
+}
+
+export interface ReadHistory extends OpenHistory {
+  readonly history: History<Value>
+  /** Whether the events stood in another order, and were put in that of their times. */
+  readonly isSorted: boolean
+}
+
+/** A history whose events come in the order of its file. */
+export interface OpenFile extends OpenHistory {
+  readonly times: TimesRead
+  /** Knows, once all events are read, whether they happened in this order, and which values are missing. */
+  readonly clients: ClientEvents
+  readonly ties: TieBreaker
+  /** The `index` field of the event that `events` gave last. */
+  readonly fileIndex: number | undefined
+  readonly close: () => void
+}
+
+/** State that the files of one history share. */
+export interface SharedReadState {
+  readonly notes?: ReadNotes
+  readonly clock?: HistoryClock
+}
+
+/** How much of a file is looked at to tell its format, in characters: at first, and at last. */
+const headLength = 1 << 16
+const headLengthMax = 1 << 22
+
+/**
+ * Opens a history that comes in chunks; reads no more of them than it needs to tell what it is.
+ * @throws HistoryError `history-syntax` and `history-events`, also while `events` is iterated: one line with file, line and column. An
+ * event that happened before others above it is such an error, since only `readHistory` can put events in order
+ */
+export function openHistory(chunks: Iterable<Uint8Array>, options: ReadOptions): OpenHistory {
+  requireOptions('openHistory', options, readOptionNames)
+  const file = openFile(chunks, options)
+  const { clients, events } = file
+  return {
+    ...publicFields(file),
+    events: streamed(events, clients),
+    // These change as the events are read.
+    get setAside() {
+      return file.setAside
+    },
+    get line() {
+      return file.line
+    },
+    get warnings() {
+      return file.warnings
+    },
+  }
+}
+
+/** Reads a whole history; events that are not in the order in which they happened are put into it, by their times. */
+export function readHistory(chunks: Iterable<Uint8Array>, options: ReadOptions): ReadHistory {
+  requireOptions('readHistory', options, readOptionNames)
+  const file = openFile(chunks, options)
+  const { history, isSorted } = readInOrder(file, file.events)
+  return { ...publicFields(file), events: history, history, isSorted }
+}
+
+function publicFields({ times, clients, ties, fileIndex, close, ...open }: OpenFile): OpenHistory {
+  return open
+}
+
+/** Reads all events of a file, and sorts them if its lines are not in the order in which the events happened. */
+export function readInOrder(
+  file: OpenFile,
+  events: Iterable<HistoryEvent<Value>>,
+): { readonly history: HistoryEvent<Value>[]; readonly isSorted: boolean } {
+  const history: HistoryEvent<Value>[] = []
+  const indexes: (number | undefined)[] = []
+  for (const event of events) {
+    history.push(event)
+    indexes.push(file.fileIndex)
+  }
+  const { order } = file.clients
+  if (order.isOfFile && !order.needsIndexOrder) return { history, isSorted: false }
+  const indexed = history.map((event, i): IndexedEvent => ({ event, fileIndex: indexes[i] }))
+  return { history: sortByTime(indexed, file.ties), isSorted: true }
+}
+
+/** Opens a history whose events come in the order of its lines, except that neighbours with equal times are arranged. */
+export function openFile(chunks: Iterable<Uint8Array>, options: ReadOptions, shared: SharedReadState = {}): OpenFile {
+  const source = new TextSource(chunks, options.file)
+  try {
+    return opened(source, options, shared)
+  } catch (error) {
+    source.close()
+    throw error
+  }
+}
+
+/** The specification that the beginning of a file names, without reading its events; null if it names none. */
+export function recognizeModel(chunks: Iterable<Uint8Array>, options: ReadOptions): string | null {
+  const source = new TextSource(chunks, options.file)
+  try {
+    return told(source, options).model
+  } finally {
+    source.close()
+  }
+}
+
+export function* streamed(events: Iterable<HistoryEvent<Value>>, { order }: ClientEvents): Generator<HistoryEvent<Value>, void, undefined> {
+  for (const event of events) {
+    const { misplaced } = order
+    if (misplaced !== null) throw misplaced
+    yield event
+  }
+}
+
+/** The files that histories were read from. */
+export const sources: WeakMap<object, string> = new WeakMap()
+
+/** Reads a whole file, which errors call by its path unless the options say otherwise; also one packed by gzip. */
+export function readHistoryFile(path: string, options: Partial<ReadOptions> = {}): ReadHistory {
+  const file = options.file ?? path
+  const read = readHistory(fileChunks(path, file), { ...options, file })
+  sources.set(read.history, path)
+  return read
+}
+
+function opened(source: TextSource, options: ReadOptions, shared: SharedReadState): OpenFile {
+  const { notes = new ReadNotes() } = shared
+  const { format, model, titleLines } = told(source, options)
+  const isMarked = format === 'jepsen-edn' && source.text.split(/[{[]/, 1)[0]?.includes(nilIsValue)
+  for (let i = 0; i < titleLines; i++) source.setAside(source.nextLine() ?? '')
+  const { ties: tieOption = 'concurrent' } = options
+  const parsed = rawEvents(source, format, model, tieOption, notes)
+  const raw = formats[format].timed ? new OtherFields(source, notes).apply(parsed) : parsed
+  const { events, independent, times, areCompletions } = peeked(raw, hasTuples(format) ? options.independent : false, options.timeUnit)
+  // Elsewhere a completion does not repeat the argument.
+  const areAlone = areCompletions && (format === 'jepsen-edn' || format === 'jepsen-json')
+  const mended: Mended = { renumbered: 0, calls: 0 }
+  const reading: Reading = {
+    ...formats[format].reading,
+    ...(isMarked && { nil: 'value' }),
+    ...(format === 'porcupine-json' && readingOfPorcupineJson(model)),
+  }
+  const clock = shared.clock ?? new HistoryClock(times.unit, format !== 'counterpoint')
+  const clients = new ClientEvents(source, {
+    tuples: independent,
+    someKeys: format === 'counterpoint',
+    clock,
+    // An alternative meaning may turn a completion into an info, after which its process goes on.
+    renumber: options.renumber === true || notes.context.alternatives !== undefined,
+    mended,
+    outcomes: new CompletionOutcomes(source, notes, { hasZeroValues: format === 'porcupine-json', startsEmpty: reading.initial === '' }),
+  })
+  const ties = new TieBreaker(tieOption, format !== 'porcupine-json')
+  const last: Position = { line: 0, fileIndex: undefined }
+  return {
+    format,
+    model,
+    reading,
+    timed: formats[format].timed && !areAlone,
+    events: accepted(
+      areAlone ? withCalls(events, mended, source) : events,
+      clients,
+      source,
+      last,
+      format === 'counterpoint' || areAlone ? null : ties,
+    ),
+    get fileIndex() {
+      return last.fileIndex
+    },
+    get warnings() {
+      const ambiguities = notes.ambiguities.filter(({ isAboutObservedFailure }) => !isAboutObservedFailure)
+      return [...notes.warnings, ...ambiguities.map(describeAmbiguity)]
+    },
+    ties,
+    get line() {
+      return last.line
+    },
+    annotations: clients.annotations,
+    get setAside() {
+      return source.aside
+    },
+    mended,
+    independent: hasTuples(format) ? independent : null,
+    times,
+    clients,
+    close: () => source.close(),
+  }
+}
+
+/** The format, from as much of the beginning as it takes: logs may begin with pages of noise. */
+function told(source: TextSource, { file, format }: ReadOptions): Recognized {
+  for (let length = headLength; ; length *= 2) {
+    while (source.text.length < length && !source.ended) source.fill()
+    const { text, ended } = source
+    // A line that the window cuts says nothing.
+    const head = ended ? text : text.slice(0, text.lastIndexOf('\n') + 1) || text
+    const recognized = recognize(head, file)
+    if (format !== undefined && recognized?.format !== format) return { format, model: modelIn(head, format), titleLines: 0 }
+    if (recognized !== null) return recognized
+    if (ended || length >= headLengthMax) throw unrecognized(head, file)
+  }
+}
+
+function rawEvents(source: TextSource, format: FormatName, model: string | null, ties: Ties, notes: ReadNotes): Iterable<RawEvent> {
+  switch (format) {
+    case 'jepsen-edn':
+    case 'porcupine-kv':
+      return jepsenEdnEvents(source)
+    case 'jepsen-json':
+      return jepsenJsonEvents(source)
+    case 'porcupine-json':
+      return porcupineJsonEvents(source, notes)
+    case 'jepsen-log':
+      return jepsenLogEvents(source)
+    case 'limo':
+      return limoEvents(source, model, notes)
+    case 'polylin':
+      return polylinEvents(source, model, ties, notes)
+    case 'plume':
+      return plumeEvents(source)
+    case 'awdit':
+      return awditEvents(source)
+    case 'counterpoint':
+      return counterpointEvents(source)
+  }
+}
+
+function hasTuples(format: FormatName): boolean {
+  return format === 'jepsen-edn' || format === 'jepsen-json' || format === 'jepsen-log'
+}
+
+/** The same events, whether their values are tuples, the unit of their times, and whether they are completions alone. */
+function peeked(
+  events: Iterable<RawEvent>,
+  tuples: boolean | undefined,
+  unit: TimeUnit | undefined,
+): { events: Iterable<RawEvent>; independent: boolean; times: TimesRead; areCompletions: boolean } {
+  const rest = events[Symbol.iterator]()
+  const first: RawEvent[] = []
+  const tupleEvidence = new TupleEvidence()
+  const unitEvidence = new TimeUnitEvidence()
+  const completionEvidence = new CompletionEvidence()
+  while (
+    first.length < independentEvents &&
+    (completionEvidence.isOpen || (tuples === undefined && tupleEvidence.possible) || (unit === undefined && unitEvidence.isOpen))
+  ) {
+    const { done, value } = rest.next()
+    if (done) break
+    first.push(value)
+    tupleEvidence.add(value)
+    unitEvidence.add(value)
+    completionEvidence.add(value)
+  }
+  return {
+    events: joined(first, rest),
+    independent: tuples ?? tupleEvidence.tuples,
+    times: unit === undefined ? unitEvidence.found : { unit, doubtful: null },
+    areCompletions: completionEvidence.areAlone,
+  }
+}
+
+function* joined(first: readonly RawEvent[], rest: Iterator<RawEvent>): Generator<RawEvent, void, undefined> {
+  yield* first
+  for (let next = rest.next(); !next.done; next = rest.next()) yield next.value
+}
+
+interface Position {
+  line: number
+  fileIndex: number | undefined
+}
+
+/**
+ * Validates the events, and arranges runs with equal times unless their indexes order them.
+ * @param last is set to the position of each event before it is yielded
+ * @param ties null if the order of the lines decides, as in the files of a recorder
+ */
+function* accepted(
+  events: Iterable<RawEvent>,
+  clients: ClientEvents,
+  source: TextSource,
+  last: Position,
+  ties: TieBreaker | null,
+): Generator<HistoryEvent<Value>, void, undefined> {
+  /** The current run of events with one time, and their raw events. */
+  const tied: HistoryEvent<Value>[] = []
+  const tiedRaw: RawEvent[] = []
+  const moveTo = ({ line, index }: RawEvent): void => {
+    last.line = line
+    last.fileIndex = typeof index === 'number' ? index : undefined
+  }
+  function* flush(): Generator<HistoryEvent<Value>, void, undefined> {
+    const first = tied[0]?.index ?? 0
+    for (const [i, event] of (ties?.arrange(tied) ?? tied).entries()) {
+      moveTo(tiedRaw[event.index - first] as RawEvent)
+      yield { ...event, index: first + i }
+    }
+    tied.length = 0
+    tiedRaw.length = 0
+  }
+  try {
+    for (const raw of events) {
+      const event = clients.accept(raw)
+      if (event === null) continue
+      if (tied.length > 0 && event.time !== tied[0]?.time) {
+        if (tied.length > 1) yield* flush()
+        else {
+          moveTo(tiedRaw.pop() as RawEvent)
+          yield tied.pop() as HistoryEvent<Value>
+        }
+      }
+      if (ties === null || event.time === undefined || clients.order.hasIndexes) {
+        moveTo(raw)
+        yield event
+      } else {
+        tied.push(event)
+        tiedRaw.push(raw)
+      }
+    }
+    yield* flush()
+  } finally {
+    source.close()
+  }
+}

@@ -1,0 +1,108 @@
+/** What cannot be judged because the times of a history do not say enough. */
+import { clock } from '../../core/clock.ts'
+import type { History, HistoryJudgement, JudgeOptions, LevelName, Operation, Spec } from '../../properties/index.ts'
+import { judge, withTimeLeft } from '../../properties/verify.ts'
+import type { HistoryFiles } from './history-files.ts'
+import { openTiesReason, settleOpenTies } from './ties.ts'
+
+/**
+ * Checks operations at one level; the level does not apply if the times of the history cannot decide it.
+ * @param history the events of the operations
+ */
+export function judgeByTimes(
+  open: HistoryFiles,
+  history: History,
+  operations: readonly Operation[],
+  spec: Spec,
+  options: JudgeOptions,
+): HistoryJudgement {
+  const unjudged = withoutTimes(open, operations, spec, options)
+  if (unjudged !== null) return unjudged
+  const started = clock.now()
+  const judgement = judge(operations, spec, options)
+  const { decision, level } = judgement
+  if (decision.verdict !== 'violated' || !open.ties.hasOpenTies || ofProcesses.includes(level)) return judgement
+  const elapsed = (): number => (clock.now() - started) / 1000
+  const settled = settleOpenTies(history, open.ties.ordersClients, decision.failing?.process, (events) =>
+    judgeReordered(operations, events, spec, withTimeLeft({ ...options, evidence: 'any' }, elapsed())),
+  )
+  if (settled === 'open') return inapplicable(operations, spec, options, openTiesReason)
+  return { ...(settled === 'confirmed' ? judgement : settled), seconds: elapsed() }
+}
+
+/** Checks the operations as if their events had come in another order. A witness refers to the original operations. */
+function judgeReordered(operations: readonly Operation[], events: History, spec: Spec, options: JudgeOptions): HistoryJudgement {
+  const positions = new Int32Array(events.length)
+  for (const [position, { index }] of events.entries()) positions[index] = position
+  // A write that was not recorded has no call event, and an indeterminate operation has no return event.
+  const moved = operations.map((original) => ({
+    original,
+    call: positions[original.call] ?? original.call,
+    return: positions[original.return] ?? original.return,
+  }))
+  moved.sort((a, b) => a.call - b.call)
+  const reordered = moved.map(({ original, ...interval }, id) => ({ ...original, ...interval, id }))
+  const judgement = judge(reordered, spec, options)
+  const { decision } = judgement
+  if (decision.verdict !== 'holds' || decision.witness === null) return judgement
+  return {
+    ...judgement,
+    decision: { ...decision, witness: decision.witness.map((operation) => moved[operation.id]?.original ?? operation) },
+  }
+}
+
+/** The judgement of a level that depends on how long things took, where the history does not say; `null` where it does, or need not. */
+export function withoutTimes(
+  open: HistoryFiles,
+  operations: readonly Operation[],
+  spec: Spec,
+  options: JudgeOptions,
+): HistoryJudgement | null {
+  const reason = reasonOf(open, operations, spec, options)
+  return reason === null ? null : inapplicable(operations, spec, options, reason)
+}
+
+export function inapplicable(
+  operations: readonly Operation[],
+  spec: Spec,
+  { level = 'linearizable' }: JudgeOptions,
+  reason: string,
+): HistoryJudgement {
+  const algorithm = 'a look at the times'
+  return {
+    model: spec.name,
+    level,
+    verdict: 'inapplicable',
+    operations: operations.length,
+    objects: 0,
+    algorithm,
+    seconds: 0,
+    decision: { verdict: 'inapplicable', algorithm, reason },
+  }
+}
+
+/** The levels that ask only for the order within each process. */
+const ofProcesses: readonly LevelName[] = [
+  ...['sequential', 'causal', 'causal-convergence', 'pram'],
+  ...['read-your-writes', 'monotonic-reads', 'monotonic-writes', 'writes-follow-reads'],
+] as const
+
+function reasonOf(
+  { times, found, timed }: HistoryFiles,
+  operations: readonly Operation[],
+  spec: Spec,
+  { level = 'linearizable', k, deltaNs, quietNs = 0 }: JudgeOptions,
+): string | null {
+  if (!timed && (spec.timed || !ofProcesses.includes(level)))
+    return 'its events are completions alone, so nobody knows when the operations began; choose a level that needs no times, such as --level sequential'
+  const isStaleness = level === 'bounded-staleness' && (deltaNs !== undefined || k === undefined)
+  if (!spec.timed && !isStaleness && !(level === 'eventual' && quietNs > 0)) return null
+  // Without times a bound counts events; one that is larger than the history is a duration.
+  if (isStaleness && deltaNs !== undefined && deltaNs > 2 * operations.length) {
+    const { timeless } = found()
+    if (timeless !== null) return timeless.message
+  }
+  const { doubtful } = times
+  if (doubtful === null) return null
+  return `its times may be nanoseconds, or ${doubtful} since 1970; choose with --time-unit ns or --time-unit ${doubtful}`
+}

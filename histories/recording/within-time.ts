@@ -1,0 +1,40 @@
+/** Timeouts and timestamps of the recorders. Both keep working under fake timers. */
+import { clock } from '../../core/clock.ts'
+import { startRealTimer } from '../../core/timers.ts'
+
+/** A recorded operation took too long, so its outcome is unknown. */
+export class TimeoutError extends Error {
+  override readonly name = 'TimeoutError'
+}
+
+/** @throws TimeoutError after `timeoutMs` of real time, or of fake time if a test advances that first; without it, never */
+export async function withinTime<T>(run: () => T | PromiseLike<T>, timeoutMs: number | undefined, what: string): Promise<T> {
+  if (timeoutMs === undefined) return run()
+  let expire = (): void => {}
+  const timeout = new Promise<never>((_, reject) => {
+    expire = () => reject(new TimeoutError(`${what} took longer than ${timeoutMs} ms; its result is unknown`))
+  })
+  const timer = setTimeout(expire, timeoutMs)
+  const cancelRealTimer = startRealTimer(timeoutMs, expire)
+  try {
+    return await Promise.race([run(), timeout])
+  } finally {
+    clearTimeout(timer)
+    cancelRealTimer()
+  }
+}
+
+/**
+ * Returns a clock of nanoseconds since now. It follows fake time where a test advances it, as for the expiry of a lease, and real time
+ * otherwise.
+ */
+export function sinceNow(): () => number {
+  let [lastTest, lastReal] = [process.hrtime.bigint(), clock.wall()]
+  let elapsed = 0
+  return () => {
+    const [test, real] = [process.hrtime.bigint(), clock.wall()]
+    elapsed += test > lastTest ? Number(test - lastTest) : Math.round(1e6 * (real - lastReal))
+    ;[lastTest, lastReal] = [test, real]
+    return elapsed
+  }
+}

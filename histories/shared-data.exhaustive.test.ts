@@ -1,0 +1,68 @@
+/** Published histories of other tools: every one is recognized and read, with as many operations or transactions as known. */
+import { join } from 'node:path'
+import groupBy from 'lodash/groupBy.js'
+import { describe, expect, it } from 'vitest'
+import { operations } from '../properties/index.ts'
+import type { FormatName } from './formats/formats.ts'
+import { type ReadHistory, readHistoryFile } from './reading/read.ts'
+import { readTransactionsFile } from './reading/read-transactions.ts'
+import { modelOf, published, publishedFolder } from './testing/published.ts'
+
+const formatNames: Readonly<Record<string, FormatName>> = {
+  'jepsen-edn': 'jepsen-edn',
+  'jepsen-json': 'jepsen-json',
+  'jepsen-log': 'jepsen-log',
+  'porcupine-kv-edn-lines': 'porcupine-kv',
+  'limo-hist': 'limo',
+  polylin: 'polylin',
+}
+const transactionFormats: Readonly<Record<string, FormatName>> = {
+  'elle-edn-lines': 'jepsen-edn',
+  'jepsen-edn': 'jepsen-edn',
+  'jepsen-json': 'jepsen-json',
+  'awdit-test': 'awdit',
+  'plume-text': 'plume',
+}
+describe.skipIf(published.length === 0)('published histories', () => {
+  const ofOneObject = published.filter(
+    ({ family, model }) =>
+      ['porcupine-etcd', 'porcupine-kv', 'knossos', 'limo', 'polylin', 'synthetic-containers', 'synthetic-registers'].includes(family) ||
+      (family === 'elle-cli' && ['counter', 'set'].includes(model)),
+  )
+  const transactions = published.filter(({ model }) => ['list-append', 'rw-register', 'rw-txn'].includes(model))
+
+  it('are many', () => {
+    expect(ofOneObject.length).toBeGreaterThan(300)
+    expect(transactions.length).toBeGreaterThan(50)
+  })
+
+  it.each(Object.entries(groupBy(ofOneObject, 'family')))('of %s are read whole', (family, files) => {
+    for (const entry of files) {
+      const { file, format, ops } = entry
+      const read = readHistoryFile(join(publishedFolder, file))
+      expect(read.format, file).toBe(formatNames[format])
+      expect(read.independent ?? false, file).toBe(false)
+      if (read.model !== null) expect(read.model, file).toBe(modelOf(entry))
+      if (ops !== undefined) expect(countOf(family, read), file).toBe(ops)
+    }
+  })
+
+  it.each(Object.entries(groupBy(transactions, 'format')))('of transactions are read whole, in %s', (format, files) => {
+    for (const entry of files) {
+      const { file, family, ops, txns } = entry
+      const { format: found, model: told, table, events } = readTransactionsFile(join(publishedFolder, file))
+      expect(found, file).toBe(transactionFormats[format])
+      expect(told, file).toBe(modelOf(entry))
+      expect(table.hasTimes, file).toBe(format !== 'plume-text' && format !== 'awdit-test')
+      if (txns !== undefined) expect(table.count, file).toBe(txns)
+      // Of Elle's, pairs of events are counted.
+      if (ops !== undefined) expect(family.startsWith('elle') ? events / 2 : table.kind.length, file).toBe(ops)
+    }
+  })
+})
+
+/** Of Knossos's files, operations that failed are not counted: they did not happen. */
+function countOf(family: string, { history }: ReadHistory): number {
+  const all = operations(history)
+  return family === 'knossos' ? all.filter(({ completion }) => completion?.type !== 'fail').length : all.length
+}

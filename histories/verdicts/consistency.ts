@@ -1,0 +1,92 @@
+/** Judges what a test has recorded, and puts the judgement into words for whoever reads the test's failure. */
+import { type OptionNames, requireOptions } from '../../core/history-options.ts'
+import { plural } from '../../core/text/quantities.ts'
+import { nothingJudged } from '../../properties/decision.ts'
+import type { History, HistoryJudgement, Spec, Value, VerifyOptions } from '../../properties/index.ts'
+import { operationsOf } from '../../properties/operation.ts'
+import { verifyAndSurvey, verifyOptionNames } from '../../properties/verify.ts'
+import { showJudgement } from '../drawing/show-history.ts'
+import type { Recorder } from '../recording/recorder.ts'
+import { savedText } from '../recording/save-history.ts'
+
+export type ConsistencyLevel = NonNullable<VerifyOptions['level']>
+
+export interface ConsistencyOptions extends Omit<VerifyOptions, 'level'> {
+  /** Where the history is written if the test fails: in Jepsen's EDN where the path ends in `.edn`, else in the format of this package. */
+  readonly save?: string
+}
+
+const { level: _, ...verifying } = verifyOptionNames
+export const consistencyOptionNames: OptionNames<ConsistencyOptions> = { ...verifying, save: true }
+
+/** What is said of a recorded history. */
+export interface JudgedRecording {
+  readonly verdict: HistoryJudgement['verdict']
+  /** The verdict and the evidence for it, several lines. */
+  readonly text: () => string
+  /** Writes the history where the options say, and says so; an empty text where they say nothing. */
+  readonly save: () => string
+  readonly warnings: readonly string[]
+  /** Why a verdict of `holds` would prove nothing, as when every read threw; null if it is meaningful. */
+  readonly vacuity: string | null
+}
+
+/**
+ * @throws TypeError unless it is a history or a recorder
+ * @throws HistoryError as `verify` does
+ * @returns also whether no operation could be checked, and whether any read succeeded
+ */
+export function consistency<S extends Value>(
+  recorded: unknown,
+  level: ConsistencyLevel,
+  spec: Spec<S>,
+  options: ConsistencyOptions = {},
+): JudgedRecording & { readonly isEmpty: boolean; readonly hasRead: boolean } {
+  requireOptions('matcher', options, consistencyOptionNames)
+  const history = historyOf(recorded)
+  const { save, ...verifying } = options
+  const { judgement, survey } = verifyAndSurvey(history, spec as unknown as Spec, { ...verifying, level })
+  return {
+    verdict: judgement.verdict,
+    isEmpty: judgement.decision === nothingJudged,
+    hasRead: survey.hasRead,
+    vacuity: survey.failedReads,
+    warnings: [...judgement.warnings, ...describePendingCalls(recorded)],
+    text: () => {
+      const operations = operationsOf(history, spec as unknown as Spec, options.reading)
+      return showJudgement(judgement, {
+        colours: false,
+        operations,
+        hint: 'raise limits.seconds or limits.megabytes, or judge a shorter history',
+      })
+    },
+    save: () => savedText(history, save),
+  }
+}
+
+/** @throws TypeError also for a recorder in which no call succeeded: its history would pass every test */
+export function historyOf(recorded: unknown): History {
+  const history = isRecorder(recorded) ? recorded.history : recorded
+  if (isRecorder(recorded) && Array.isArray(history)) {
+    if (history.length === 0) throw new TypeError('the recorder is empty; run the tested operations through it')
+    if (!history.some(({ type }) => type === 'ok'))
+      throw new TypeError('no recorded call succeeded, so there is nothing to check; await the calls, or fix their errors')
+  }
+  if (Array.isArray(history) && history.every(isEvent)) return history
+  throw new TypeError('expected a history, or a recorder of one')
+}
+
+/** The warning for a recorder whose calls have not all returned, which usually means that an `await` is missing. */
+export function describePendingCalls(recorded: unknown): string[] {
+  if (!isRecorder(recorded)) return []
+  const pending = recorded.history.reduce((open, { type }) => open + (type === 'invoke' ? 1 : -1), 0)
+  return pending === 0 ? [] : [`The results of ${plural(pending, 'pending call')} were not checked. Is an await missing?`]
+}
+
+function isRecorder(recorded: unknown): recorded is Pick<Recorder, 'history'> {
+  return typeof recorded === 'object' && recorded !== null && 'history' in recorded
+}
+
+function isEvent(event: unknown): boolean {
+  return typeof event === 'object' && event !== null && 'process' in event && 'type' in event && 'f' in event
+}

@@ -1,0 +1,38 @@
+/** Judges by the invariant of a workload what a test has recorded, and puts it into words for whoever reads the test's failure. */
+import { clock } from '../../core/clock.ts'
+import { requireOptions } from '../../core/history-options.ts'
+import { suggest } from '../../core/names.ts'
+import type { History, Value } from '../../properties/index.ts'
+import { type WorkloadName, type WorkloadOptions, workloadOptionNames, workloads } from '../../properties/isolation/workloads/index.ts'
+import { showWorkload } from '../drawing/show-workload.ts'
+import { savedText } from '../recording/save-history.ts'
+import { describePendingCalls, historyOf, type JudgedRecording } from './consistency.ts'
+
+export type InvariantOptions<Name extends WorkloadName> = WorkloadOptions[Name] & {
+  /** Where the history is written if the test fails: in Jepsen's EDN where the path ends in `.edn`, else in the format of this package. */
+  readonly save?: string
+}
+
+/**
+ * @throws TypeError unless it is a history or a recorder, and the workload is known
+ * @throws HistoryError for a history that is not one of this workload
+ */
+export function invariantOf<Name extends WorkloadName>(recorded: unknown, model: Name, options: InvariantOptions<Name>): JudgedRecording {
+  const history = historyOf(recorded) as History<Value>
+  if (!Object.hasOwn(workloads, model)) throw new TypeError(`unknown workload "${model}"${suggest(model, Object.keys(workloads))}`)
+  const { save, ...judging } = options
+  requireOptions<object>('matcher', options, { ...workloadOptionNames[model], save: true })
+  const started = clock.now()
+  const judged = workloads[model](history, judging as WorkloadOptions[Name])
+  // A test that has read nothing has shown nothing.
+  const decision = judged.isUnread && judged.verdict === 'holds' ? { ...judged, verdict: 'unknown' as const } : judged
+  const seconds = (clock.now() - started) / 1000
+  const reads = history.filter(({ f }) => f === 'read' || f === 'poll')
+  return {
+    verdict: decision.verdict,
+    text: () => showWorkload({ model, history, decision, seconds }, { colours: false }),
+    warnings: describePendingCalls(recorded),
+    vacuity: reads.length > 0 && reads.every(({ type }) => type !== 'ok') ? 'no read succeeded: all failed or never completed' : null,
+    save: () => savedText(history, save),
+  }
+}

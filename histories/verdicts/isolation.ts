@@ -1,0 +1,50 @@
+/** Judges the transactions that a test has recorded, and puts the judgement into words for whoever reads the test's failure. */
+import { type OptionNames, requireOptions } from '../../core/history-options.ts'
+import type { History, IsolationLevel, IsolationOptions, Transaction, Value } from '../../properties/index.ts'
+import { isolationOptionNames, judgeIsolation } from '../../properties/isolation/judge-isolation.ts'
+import { tableOf } from '../../properties/isolation/table/table-builder.ts'
+import { transactionsOf } from '../../properties/isolation/table/transactions-of.ts'
+import { showIsolation } from '../drawing/show-isolation.ts'
+import { savedText } from '../recording/save-history.ts'
+import { describePendingCalls, historyOf, type JudgedRecording } from './consistency.ts'
+
+export interface IsolationMatcherOptions extends Omit<IsolationOptions, 'levels' | 'anomalies'> {
+  /** The value of registers before anything is written, besides null. */
+  readonly initial?: Value
+  /** Where the history is written if the test fails: in Jepsen's EDN where the path ends in `.edn`, else in the format of this package. */
+  readonly save?: string
+}
+
+const { levels: _, anomalies: __, ...judging } = isolationOptionNames
+const optionNames: OptionNames<IsolationMatcherOptions> = { ...judging, initial: true, save: true }
+
+/**
+ * @throws TypeError unless it is a history or a recorder
+ * @throws HistoryError for a history that is not one of transactions
+ */
+export function isolation(recorded: unknown, level: IsolationLevel, options: IsolationMatcherOptions = {}): JudgedRecording {
+  requireOptions('matcher', options, optionNames)
+  const history = historyOf(recorded)
+  const { save, initial, ...judging } = options
+  const transactions = [...transactionsOf(history as History<Value>)]
+  const table = tableOf(transactions, initial === undefined ? {} : { initial })
+  const judgement = judgeIsolation(table, { ...judging, levels: [level] })
+  return {
+    verdict: judgement.levels[0]?.verdict ?? 'unknown',
+    text: () =>
+      showIsolation(judgement, { model: 'transactions', colours: false, hint: 'raise limits.seconds, or judge a shorter history' }),
+    warnings: describePendingCalls(recorded),
+    vacuity: describeFailedReads(transactions),
+    save: () => savedText(history, save),
+  }
+}
+
+/** A read that throws is never recorded, so any transaction that ended in an error without a step, or has not ended, may have tried one. */
+function describeFailedReads(transactions: readonly Transaction[]): string | null {
+  const reads = ({ steps }: Transaction): boolean => steps.some(({ f }) => f === 'read')
+  if (transactions.some((one) => one.status === 'committed' && reads(one))) return null
+  const failed = transactions.some(
+    (one) => one.status === 'unknown' || (one.status === 'aborted' && (one.steps.length === 0 || reads(one))),
+  )
+  return failed ? 'no read succeeded: no committed transaction reads, and the others failed or never completed' : null
+}

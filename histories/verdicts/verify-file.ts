@@ -1,0 +1,439 @@
+/**
+ * Judges the history in a file: reads it as its format means it, unless told otherwise, and by the specification that it names or
+ * that its operations fit. A file that is too large to hold is judged while it is read.
+ */
+
+import { clock } from '../../core/clock.ts'
+import { HistoryError, isHistoryError } from '../../core/history-error.ts'
+import { type OptionNames, optionsIn, requireOptions } from '../../core/history-options.ts'
+import { keyOf } from '../../core/value.ts'
+import { nothingJudged, withAmbiguity } from '../../properties/decision.ts'
+import { HistorySurvey, type StartingPoint } from '../../properties/history-survey.ts'
+import type {
+  Decision,
+  HistoryEvent,
+  HistoryJudgement,
+  JudgeOptions,
+  LevelName,
+  Operation,
+  Reading,
+  Spec,
+  Value,
+} from '../../properties/index.ts'
+import { LinearizabilityStream } from '../../properties/linearizability/stream.ts'
+import { isWithoutEffect, operationsOf } from '../../properties/operation.ts'
+import { specs } from '../../properties/specs/index.ts'
+import { fromUnknownStart } from '../../properties/unknown-start.ts'
+import { judge, judgeOptionNames, withTimeLeft } from '../../properties/verify.ts'
+import { type FormatName, formats } from '../formats/formats.ts'
+import type { Ties } from '../formats/polylin.ts'
+import { requireSameFields } from '../formats/porcupine-json.ts'
+import { ReadNotes } from '../formats/read-notes.ts'
+import type { SetAside } from '../formats/text-source.ts'
+import type { TimeUnit } from '../formats/time-unit.ts'
+import { OrderError } from '../reading/event-order.ts'
+import {
+  describeUnusedOptions,
+  describeUnusedReadOptions,
+  type HistoryFiles,
+  openHistoryFiles,
+  type ReadFileOptions,
+  readFileOptionNames,
+  sizeOfFile,
+} from '../reading/history-files.ts'
+import { isTransaction } from '../reading/history-kind.ts'
+import type { Mended } from '../reading/repairs.ts'
+import { Peeked } from '../reading/peeked.ts'
+import { placed } from '../reading/placed.ts'
+import { type OpenHistory, readOptionNames } from '../reading/read.ts'
+import { openTiesReason, relaxTies, separateOverlaps } from '../reading/ties.ts'
+import { watched } from '../reading/watched.ts'
+import { inapplicable, judgeByTimes, withoutTimes } from '../reading/without-times.ts'
+import { reviewAmbiguities } from './ambiguities.ts'
+
+export interface VerifyFileOptions extends Omit<JudgeOptions, 'level'>, ReadFileOptions {
+  /** Instead of what the file says, or its operations fit. */
+  readonly spec?: Spec
+  /** `linearizable` by default. */
+  readonly levels?: readonly LevelName[]
+  /** Instead of what the format means. */
+  readonly reading?: Reading
+  /** Whether to judge while reading, without holding the history; by default files of 64 MiB and more, for linearizability. */
+  readonly stream?: boolean
+}
+
+const { level: _, ...withoutLevel } = judgeOptionNames
+const optionNames: OptionNames<VerifyFileOptions> = {
+  ...withoutLevel,
+  ...readFileOptionNames,
+  spec: true,
+  levels: true,
+  reading: true,
+  stream: true,
+}
+
+export interface FileVerdict {
+  readonly file: string
+  readonly format: FormatName
+  readonly model: string
+  /** What it was judged by. */
+  readonly spec: Spec
+  /** What the history left open, and how it was read. */
+  readonly reading: Reading
+  /** Whether operations that touch overlap; null unless the format gives intervals, or the option was given and had an effect. */
+  readonly ties: Ties | null
+  readonly independent: boolean | null
+  /** The unit in which its times were read; `ns` by default. */
+  readonly timeUnit?: TimeUnit
+  /** Whether its events stood in another order than that of their times, and were put into it. */
+  readonly isSorted?: boolean
+  /** Whether no event says its process, so that all were taken for those of one client. */
+  readonly isOneClient?: boolean
+  /** Operations that were left out, since they failed, and so did not happen. */
+  readonly failedOperations?: number
+  /** Completed reads of nil that were left out, since nobody knows what they returned. */
+  readonly unknownReads?: number
+  /** Completed reads of values that nothing wrote, which were left out, since the history is only a part. */
+  readonly unwrittenReads?: number
+  readonly events: number
+  /** Events of the nemesis and its like. */
+  readonly annotations: number
+  /** The lines that hold no event; of a file that was judged while it was read, up to the end of the judgement. */
+  readonly setAside?: SetAside | null
+  /** What the history lacks, and got so that it could be read. */
+  readonly mended?: Mended
+  /** Complete sentences about input that was not used or had to be interpreted, and about options that had no effect. */
+  readonly warnings: readonly string[]
+  readonly judgements: readonly HistoryJudgement[]
+  /** What was judged; `null` where the history was not held. */
+  readonly operations: readonly Operation[] | null
+}
+
+const streamedFrom = 64 * 2 ** 20
+
+/**
+ * @param path of the file; errors call it by `options.file`, or by its path
+ * @throws HistoryError that names the file and the place in it
+ */
+export function verifyFile(path: string, options: VerifyFileOptions = {}): FileVerdict {
+  requireOptions('verifyFile', options, optionNames)
+  const { levels = ['linearizable'], merge = [] } = options
+  const whole = merge.length > 0 ? 'files are merged as a whole' : whyHeld(levels, options.reading)
+  if (options.stream && whole !== null) throw new HistoryError('option', `${whole}; remove --stream`)
+  const streams = options.stream ?? (whole === null && sizeOfFile(path) >= streamedFrom)
+  const { spec, initial = options.reading?.initial } = options
+  const hasCustomSpec = spec !== undefined && specs.get(spec.name)?.operations !== spec.operations
+  const notes = new ReadNotes({ initial, hasCustomSpec })
+  const found = checkFile(path, options, streams, notes)
+  const verdictsOf = ({ judgements }: FileVerdict): HistoryJudgement['verdict'][] => judgements.map(({ verdict }) => verdict)
+  const { fail = 'did-not-happen' } = found.reading
+  const observesFailures = (typeof fail === 'string' ? [fail] : Object.values(fail)).includes('observed')
+  const { doubts, warnings } = reviewAmbiguities(
+    notes,
+    verdictsOf(found),
+    (other) => verdictsOf(checkAlternative(path, { ...options, spec: found.spec, evidence: 'any' }, streams, other)),
+    observesFailures,
+  )
+  return {
+    ...found,
+    judgements: found.judgements.map((judgement, i) => (doubts[i] ? withAmbiguity(judgement, doubts[i]) : judgement)),
+    warnings: [...notes.warnings, ...warnings, ...found.warnings],
+  }
+}
+
+/** If another field supplies the times, a file that could be streamed may have to be sorted. */
+function checkAlternative(path: string, options: VerifyFileOptions, streams: boolean, notes: ReadNotes): FileVerdict {
+  try {
+    return checkFile(path, options, streams, notes)
+  } catch (error) {
+    if (!(error instanceof OrderError)) throw error
+    return checkFile(path, options, false, notes)
+  }
+}
+
+/** One reading of a file, and what it is checked against. */
+interface Check {
+  readonly open: HistoryFiles
+  /** The events of `open`; each is added to `survey` as it is read. */
+  readonly events: Iterable<HistoryEvent<Value>>
+  readonly survey: HistorySurvey
+  readonly reading: Reading
+  readonly isInitialExplicit: boolean
+  readonly options: JudgeOptions
+}
+
+interface Checked extends Pick<FileVerdict, 'judgements' | 'operations' | 'unwrittenReads' | 'warnings'> {
+  readonly initial: Value | undefined
+}
+
+function checkFile(path: string, options: VerifyFileOptions, streams: boolean, notes: ReadNotes): FileVerdict {
+  const { levels = ['linearizable'], merge = [] } = options
+  const open = openHistoryFiles(path, options, streams, notes)
+  const { file } = open
+  let events = 0
+  const peeked = new Peeked(open.events, () => events++)
+  if (!formats[open.format].timed)
+    throw new HistoryError('option', `${file}: its transactions have no times; choose an isolation level, such as --level serializable`)
+  const spec = options.spec ?? specOf(open, peeked, file)
+  const reading = readingOf(open.reading, options, spec)
+  const survey = new HistorySurvey(spec)
+  const counts = { failures: 0, failedOperations: 0, nulls: 0, unknownReads: 0 }
+  const read = watched(peeked, (event) => {
+    const { type, f, value, observed } = event
+    survey.add(event)
+    if (type === 'fail' || value === false) counts.failures++
+    if (type === 'fail' && isWithoutEffect(f, event, reading)) counts.failedOperations++
+    if (value !== null || type !== (spec.observers.has(f) ? 'ok' : 'invoke')) return
+    counts.nulls++
+    if (reading.nil === 'unknown' && type === 'ok' && observed !== true) counts.unknownReads++
+  })
+  const isInitialExplicit = notes.context.initial !== undefined
+  const check: Check = { open, events: read, survey, reading, isInitialExplicit, options: optionsIn(options, withoutLevel) }
+  const reopen = (): HistoryFiles => openHistoryFiles(path, { ...optionsIn(options, readOptionNames), file }, true, notes)
+  const checked = placed(
+    file,
+    () => (streams ? checkStreamed(check, reopen, sizeOfFile(path) < streamedFrom) : checkHeld(check, levels)),
+    (event) => (merge.length > 0 || open.found().isSorted ? undefined : lineOf(reopen(), event)),
+  )
+  if (checked === null) return checkFile(path, options, false, notes)
+  const { initial, warnings, ...found } = checked
+  const { format, independent, annotations, setAside, mended, times } = open
+  const { isSorted, isOneClient } = open.found()
+  const given = options.reading ?? {}
+  const unusedOptions = [
+    ...describeUnusedReadOptions(open, options),
+    ...describeUnusedOptions([
+      ['--fail', given.fail !== undefined && counts.failures === 0, 'no operation failed'],
+      ['--nil', given.nil !== undefined && counts.nulls === 0, 'no read returned nil'],
+      [
+        '--never-written',
+        given.neverWritten === 'ignored' && found.unwrittenReads === 0,
+        'no read returned a value that was never written',
+      ],
+    ]),
+  ]
+  // A stream that stops early has not seen the events to which an option may apply.
+  const isComplete = !streams || found.judgements.every(({ verdict }) => verdict === 'holds')
+  return {
+    file,
+    format,
+    model: spec.name,
+    spec,
+    reading: initial === undefined ? reading : { ...reading, initial },
+    ties: format === 'polylin' ? (options.ties ?? 'concurrent') : open.ties.hasTies ? (options.ties ?? null) : null,
+    independent,
+    timeUnit: times.unit,
+    isSorted,
+    isOneClient,
+    failedOperations: counts.failedOperations,
+    unknownReads: counts.unknownReads,
+    events,
+    annotations: annotations.length,
+    setAside,
+    mended,
+    warnings: [...new Set(warnings), ...(isComplete ? [...survey.warnings, ...unusedOptions] : [])],
+    ...found,
+  }
+}
+
+function lineOf(open: OpenHistory, event: number): number | undefined {
+  for (const { index } of open.events) if (index === event) return open.line
+  return undefined
+}
+
+/** What the options say, and for the rest what the format means; of failures, operation by operation. */
+function readingOf(format: Reading, { reading = {}, initial = reading.initial }: VerifyFileOptions, spec: Spec): Reading {
+  const { fail } = reading
+  if (typeof fail === 'object') {
+    const known = Object.keys(spec.operations)
+    const unknown = Object.keys(fail).find((f) => !known.includes(f))
+    if (unknown !== undefined)
+      throw new HistoryError('option', `--fail: ${spec.name}: unknown operation "${unknown}"; expected one of ${known.join(', ')}`)
+  }
+  if (reading.nil === 'value' && spec.observers.size === 0)
+    throw new HistoryError('option', `--nil value: nil always means an unknown result for ${spec.name}; remove the option`)
+  return {
+    ...format,
+    ...withoutUndefined(reading),
+    ...(typeof fail === 'object' && typeof format.fail === 'object' ? { fail: { ...format.fail, ...fail } } : {}),
+    ...(initial === undefined ? {} : { initial }),
+  }
+}
+
+/** Why a history cannot be judged while it is read; null: it can. */
+function whyHeld(levels: readonly LevelName[], { neverWritten }: Reading = {}): string | null {
+  const other = levels.find((level) => level !== 'linearizable')
+  if (other !== undefined) return `only linearizability can be checked while streaming, and ${other} needs the whole history`
+  return neverWritten === 'ignored' ? 'only the whole history shows which values are never written' : null
+}
+
+function withInitial<T extends object>(options: T, { initial }: StartingPoint): T {
+  return initial === undefined ? options : { ...options, initial }
+}
+
+function checkHeld(check: Check, levels: readonly LevelName[]): Checked {
+  const { open, survey } = check
+  const history = [...check.events]
+  const start = survey.resolveMissingKey(check.reading.initial, check.isInitialExplicit)
+  const { spec, initial } = start
+  const [reading, options] = [withInitial(check.reading, start), withInitial(check.options, start)]
+  open.requireFor(spec, reading, true)
+  const operations = operationsOf(history, spec, reading)
+  survey.updateResults.requireNoFailure()
+  const reviews = levels.map((level) => {
+    const first = judgeByTimes(open, history, operations, spec, { ...options, level })
+    const judgement = isStartKnown(spec, options) ? first : fromUnknownStart(first, operations, spec, options, history)
+    return survey.updateResults.review(judgement, spec, initial ?? spec.initial, (other) =>
+      judgeByTimes(open, history, operations, other, withTimeLeft({ ...options, level, evidence: 'any' }, judgement.seconds)),
+    )
+  })
+  const judgements = reviews.map(({ judgement }) => judgement)
+  if (open.format === 'porcupine-json' && judgements.some(({ verdict }) => verdict !== 'holds')) requireSameFields(operations, spec)
+  const isPart = reading.neverWritten === 'ignored'
+  const all = isPart ? operationsOf(history, spec, { ...reading, neverWritten: 'violation' }) : operations
+  const unwrittenReads = all.length - operations.filter(({ call }) => call >= 0).length
+  return { judgements, operations, unwrittenReads, initial, warnings: reviews.flatMap(({ warnings }) => warnings) }
+}
+
+/**
+ * @param reopen starts another pass over the file
+ * @param canHold whether the file is small enough to be held
+ * @returns null if the file can be held, and only that decides the order of its events with equal times
+ */
+function checkStreamed(check: Check, reopen: () => HistoryFiles, canHold: boolean): Checked | null {
+  const { open, survey, isInitialExplicit } = check
+  const resolveStart = (): StartingPoint => survey.resolveMissingKey(check.reading.initial, isInitialExplicit)
+  let start = resolveStart()
+  let length = 0
+  const pass = (events: Iterable<HistoryEvent<Value>>, spec: Spec = start.spec): HistoryJudgement =>
+    streamed(events, spec, withInitial(check.reading, start), check.options)
+  const countedPass = (events: Iterable<HistoryEvent<Value>>): HistoryJudgement => {
+    length = 0
+    return pass(watched(events, () => length++))
+  }
+  let judgement = withoutTimes(open, [], start.spec, check.options) ?? countedPass(check.events)
+  open.requireFor(start.spec, check.reading, judgement.verdict === 'holds' || judgement.decision === nothingJudged)
+  survey.updateResults.requireNoFailure()
+  if (judgement.verdict === 'holds' && resolveStart().spec !== start.spec) {
+    start = resolveStart()
+    judgement = countedPass(reopen().events)
+  }
+  const { spec, initial } = start
+  const { needsIndexOrder, hasIndexes, timeless } = open.found()
+  // A field that was reported as ignored may be a timestamp too.
+  const mayBeUnsorted = !hasIndexes && (timeless === null || open.warnings.length > 0)
+  if (judgement.verdict === 'violated' && mayBeUnsorted) requireSortedRest(reopen())
+  const hasOpenTies = open.ties.hasOpenTies && judgement.verdict === 'violated'
+  if (canHold && (needsIndexOrder || hasOpenTies)) return null
+  if (hasOpenTies) {
+    // Renaming processes would change the meaning of a specification that looks at them.
+    const relaxed = spec.perProcess ? null : pass(separateOverlaps(relaxTies(reopen().events, open.ties.ordersClients)))
+    if (relaxed?.verdict !== 'violated') judgement = inapplicable([], spec, check.options, `${openTiesReason}, or add --no-stream`)
+  }
+  const [reading, options] = [withInitial(check.reading, start), withInitial(check.options, start)]
+  const explained = withEvidence(judgement, () => reopen().events, length, spec, reading, options)
+  const review = survey.updateResults.review(explained, spec, initial ?? spec.initial, (other) => pass(reopen().events, other))
+  const unsorted = needsIndexOrder ? ['The field "index" was ignored, because a streamed file cannot be sorted by it.'] : []
+  return { judgements: [review.judgement], operations: null, initial, warnings: [...unsorted, ...review.warnings] }
+}
+
+/**
+ * A violation in the beginning of a file is none if a later line has an earlier time, as in the concatenated logs of several clients.
+ * @throws OrderError
+ */
+function requireSortedRest({ events }: HistoryFiles): void {
+  try {
+    for (const _ of events);
+  } catch (error) {
+    // Damage after the violation, such as a truncated last line, does not undo it.
+    if (error instanceof OrderError || !isHistoryError(error)) throw error
+  }
+}
+
+/** A specification of the user's own says how its objects start; those of the library have only a default. */
+function isStartKnown(spec: Spec, { initial }: JudgeOptions): boolean {
+  return initial !== undefined || specs.get(spec.name) !== spec
+}
+
+function streamed(events: Iterable<HistoryEvent<Value>>, spec: Spec, reading: Reading, { limits = {} }: JudgeOptions): HistoryJudgement {
+  const started = clock.now()
+  const stream = new LinearizabilityStream(spec, { reading, limits })
+  for (const event of events) {
+    stream.push(event)
+    if (stream.decision) break
+  }
+  const decision: Decision = stream.decision ?? stream.end()
+  return {
+    model: spec.name,
+    level: 'linearizable',
+    verdict: decision.verdict,
+    operations: stream.operations,
+    objects: stream.objects,
+    algorithm: decision.algorithm,
+    seconds: (clock.now() - started) / 1000,
+    ...(stream.key === undefined ? {} : { key: stream.key }),
+    decision,
+  }
+}
+
+/** A beginning of so many events is held to find what matters in it. */
+const heldMax = 500_000
+
+/** What is judged while it is read has no evidence but the end; as much of the file as that took is read again. */
+function withEvidence(
+  judgement: HistoryJudgement,
+  again: () => Iterable<HistoryEvent<Value>>,
+  events: number,
+  spec: Spec,
+  reading: Reading,
+  options: JudgeOptions,
+): HistoryJudgement {
+  const { decision, key } = judgement
+  if (decision.verdict !== 'violated' || events > heldMax) return judgement
+  const beginning: HistoryEvent<Value>[] = []
+  for (const event of again()) {
+    beginning.push(event)
+    if (beginning.length === events) break
+  }
+  const about = key === undefined ? null : keyOf(key)
+  const operations = operationsOf(beginning, spec, reading)
+  const concerned = about === null ? operations : operations.filter((operation) => keyOf(operation.key ?? null) === about)
+  const whole = judge(concerned, spec, { ...options, level: 'linearizable' })
+  const found = isStartKnown(spec, options) ? whole : fromUnknownStart(whole, concerned, spec, options, beginning)
+  if (found.decision.verdict === 'unknown' && found.decision.limit === 'initial')
+    return { ...judgement, verdict: 'unknown', decision: found.decision }
+  if (found.verdict !== 'violated') return judgement
+  return { ...judgement, decision: { ...found.decision, algorithm: decision.algorithm } as Decision }
+}
+
+/** Where several specifications have the operations of a history, these are what most people mean. */
+const preferred = ['register', 'cas-register']
+/** It shares names with simpler ones, and is told by those that it does not share. */
+const lastChoice = 'etcd'
+
+function specOf(open: OpenHistory, events: Peeked, file: string): Spec {
+  const said = open.model === null ? undefined : specs.get(open.model)
+  if (said) return said
+  const names = [...new Set(events.peek().map(({ f }) => f))]
+  if (!names.includes('txn') && events.peek().some(({ value }) => isTransaction(value)))
+    throw new HistoryError(
+      'option',
+      `${file}: its values are transactions; choose an isolation level, such as --level serializable, or a --model`,
+    )
+  if (names.includes('send'))
+    throw new HistoryError('option', `${file}: its operations are those of logs of messages, which have an invariant; add --model kafka`)
+  const having = [...specs.values()].filter((spec) => names.every((f) => Object.hasOwn(spec.operations, f)))
+  const fitting = having.length > 1 ? having.filter(({ name }) => name !== lastChoice) : having
+  const chosen = fitting.find(({ name }) => preferred.includes(name)) ?? (fitting.length === 1 ? fitting[0] : undefined)
+  if (chosen && names.length > 0) return chosen
+  const choice = fitting.length > 1 ? fitting : [...specs.values()]
+  const why = names.length === 0 ? 'it has no events' : `its operations are ${names.slice(0, 8).join(', ')}`
+  throw new HistoryError(
+    'option',
+    `${file}: cannot tell which specification applies (${why}); choose one with --model: ${choice.map(({ name }) => name).join(', ')}, or a file`,
+  )
+}
+
+function withoutUndefined(reading: Reading): Reading {
+  return Object.fromEntries(Object.entries(reading).filter(([, value]) => value !== undefined))
+}

@@ -1,0 +1,79 @@
+/** Judges the transactions in a file: its format and kind are told as for other histories, and it is read without holding its events. */
+import { HistoryError } from '../../core/history-error.ts'
+import { optionsIn, requireOptions } from '../../core/history-options.ts'
+import type { IsolationJudgement, IsolationOptions, LevelJudgement, Value } from '../../properties/index.ts'
+import { isolationOptionNames, judgeIsolation } from '../../properties/isolation/judge-isolation.ts'
+import type { FormatName } from '../formats/formats.ts'
+import { ReadNotes } from '../formats/read-notes.ts'
+import type { SetAside } from '../formats/text-source.ts'
+import { historyName, type ReadFileOptions } from '../reading/history-files.ts'
+import type { Mended } from '../reading/repairs.ts'
+import { type ReadTransactions, readTransactionsWith, type TransactionModel, transactionOptionNames } from '../reading/read-transactions.ts'
+import { reviewAmbiguities } from './ambiguities.ts'
+
+export interface VerifyTransactionsOptions extends IsolationOptions, ReadFileOptions {
+  /** Instead of what the first steps show. */
+  readonly model?: TransactionModel
+  /** The value of registers before anything is written, besides null. */
+  readonly initial?: Value
+}
+
+export interface TransactionsVerdict {
+  readonly kind: 'transactions'
+  readonly file: string
+  readonly format: FormatName
+  readonly model: TransactionModel
+  readonly events: number
+  readonly annotations: number
+  /** The lines that hold no event. */
+  readonly setAside?: SetAside | null
+  /** What the history lacks, and got so that it could be read. */
+  readonly mended?: Mended
+  /** How what the history leaves open was read. */
+  readonly reading: {
+    readonly neverWritten: 'violation' | 'ignored'
+    readonly versions?: 'sequential' | 'linearizable'
+    readonly initial?: Value
+  }
+  /** Complete sentences about input that was not used or had to be interpreted, and about options that had no effect. */
+  readonly warnings: readonly string[]
+  readonly judgement: IsolationJudgement
+}
+
+/**
+ * @param path of the file; errors call it by `options.file`, or by its path
+ * @throws HistoryError that names the file and the place in it
+ */
+export function verifyTransactionsFile(path: string, options: VerifyTransactionsOptions = {}): TransactionsVerdict {
+  requireOptions('verifyTransactionsFile', options, { ...isolationOptionNames, ...transactionOptionNames })
+  const file = historyName(path, options)
+  const { neverWritten = 'violation', versions } = options
+  const notes = new ReadNotes()
+  const readWith = (given: ReadNotes): ReadTransactions =>
+    readTransactionsWith(path, optionsIn(options, transactionOptionNames), given).read
+  const { format, model, table, events, annotations, setAside, mended, warnings } = readWith(notes)
+  if (versions !== undefined && model === 'list-append')
+    throw new HistoryError(
+      'option',
+      `--versions ${versions}: only for rw-register; the reads of list-append show the order of the writes; remove it`,
+    )
+  if (options.initial !== undefined && model === 'list-append')
+    throw new HistoryError('option', `--initial: only for rw-register; the lists of list-append start empty; remove it`)
+  const judging = optionsIn(options, isolationOptionNames)
+  const judgement = judgeIsolation(table, judging)
+  const verdictsOf = ({ levels }: IsolationJudgement): LevelJudgement['verdict'][] => levels.map(({ verdict }) => verdict)
+  const review = reviewAmbiguities(notes, verdictsOf(judgement), (other) => verdictsOf(judgeIsolation(readWith(other).table, judging)))
+  return {
+    kind: 'transactions',
+    file,
+    format,
+    model,
+    events,
+    annotations,
+    setAside,
+    mended,
+    reading: { neverWritten, ...(versions && { versions }), ...(options.initial === undefined ? {} : { initial: options.initial }) },
+    warnings: [...notes.warnings, ...review.warnings, ...warnings],
+    judgement,
+  }
+}

@@ -1,0 +1,135 @@
+/** Judges the history in a file by the invariant of its workload: that of a bank, a counter, a set, a long fork or logs of messages. */
+
+import { clock } from '../../core/clock.ts'
+import { HistoryError } from '../../core/history-error.ts'
+import { requireOptions } from '../../core/history-options.ts'
+import { isList, isRecord, showValue } from '../../core/value.ts'
+import type { HistoryEvent, Value, WorkloadDecision, WorkloadName } from '../../properties/index.ts'
+import { workloads } from '../../properties/isolation/workloads/index.ts'
+import type { FormatName } from '../formats/formats.ts'
+import { ReadNotes } from '../formats/read-notes.ts'
+import type { SetAside } from '../formats/text-source.ts'
+import { describeUnusedReadOptions, openHistoryFiles, type ReadFileOptions, readFileOptionNames } from '../reading/history-files.ts'
+import type { Mended } from '../reading/repairs.ts'
+import { placed } from '../reading/placed.ts'
+import { openTiesReason, separateOverlaps, settleOpenTies } from '../reading/ties.ts'
+import { reviewAmbiguities } from './ambiguities.ts'
+import { workloadOf } from './workload-of.ts'
+
+export interface VerifyWorkloadOptions extends ReadFileOptions {
+  /** Instead of what the operations show. */
+  readonly model?: WorkloadName
+  /** What a bank holds at first, balances by account or their total; what a counter starts from; the list of what is in a set. */
+  readonly initial?: Value
+  /** Whether the accounts of a bank may be overdrawn. */
+  readonly negativeBalances?: boolean
+}
+
+export interface WorkloadVerdict {
+  readonly kind: 'workload'
+  readonly file: string
+  readonly format: FormatName
+  readonly model: WorkloadName
+  readonly independent: boolean | null
+  /** Events of the nemesis and its like. */
+  readonly annotations: number
+  /** The lines that hold no event. */
+  readonly setAside?: SetAside | null
+  /** What the history lacks, and got so that it could be read. */
+  readonly mended?: Mended
+  /** The clients' events. */
+  readonly history: readonly HistoryEvent<Value>[]
+  /** The options that were given. */
+  readonly options: Pick<VerifyWorkloadOptions, 'initial' | 'negativeBalances'>
+  /** Complete sentences about input that was not used or had to be interpreted, and about options that had no effect. */
+  readonly warnings: readonly string[]
+  readonly decision: WorkloadDecision
+  readonly seconds: number
+}
+
+/**
+ * @param path of the file; errors call it by `options.file`, or by its path
+ * @throws HistoryError that names the file and the place in it
+ */
+export function verifyWorkloadFile(path: string, options: VerifyWorkloadOptions = {}): WorkloadVerdict {
+  requireOptions('verifyWorkloadFile', options, { ...readFileOptionNames, model: true, initial: true, negativeBalances: true })
+  const notes = new ReadNotes()
+  const found = checkWorkload(path, options, notes)
+  const review = reviewAmbiguities(notes, [found.decision.verdict], (other) => [
+    checkWorkload(path, { ...options, model: found.model }, other).decision.verdict,
+  ])
+  return { ...found, warnings: [...notes.warnings, ...review.warnings, ...found.warnings] }
+}
+
+function checkWorkload(path: string, options: VerifyWorkloadOptions, notes: ReadNotes): WorkloadVerdict {
+  const { initial, negativeBalances } = options
+  const open = openHistoryFiles(path, options, false, notes)
+  const { file } = open
+  if (!open.timed)
+    throw new HistoryError('option', `${file}: its transactions have no times; choose an isolation level, such as --level serializable`)
+  const history = [...open.events]
+  open.requireReads()
+  const model = options.model ?? workloadOf(history)
+  if (model === null)
+    throw new HistoryError('option', `${file}: ${untold(history)}; choose one with --model: ${Object.keys(workloads).join(', ')}`)
+  const started = clock.now()
+  const found = placed(file, () => judged(model, history, options))
+  const settled =
+    found.verdict === 'violated' && open.ties.hasOpenTies
+      ? settleOpenTies(history, open.ties.ordersClients, undefined, (events) => judged(model, [...separateOverlaps(events)], options))
+      : 'confirmed'
+  const undecided: WorkloadDecision = { ...found, verdict: 'unknown', findings: [], counts: new Map(), note: openTiesReason }
+  const decision = settled === 'confirmed' ? found : settled === 'open' ? undecided : settled
+  return {
+    kind: 'workload',
+    file,
+    format: open.format,
+    model,
+    independent: open.independent,
+    annotations: open.annotations.length,
+    setAside: open.setAside,
+    mended: open.mended,
+    history,
+    options: { ...(initial === undefined ? {} : { initial }), ...(negativeBalances === undefined ? {} : { negativeBalances }) },
+    warnings: describeUnusedReadOptions(open, options),
+    decision,
+    seconds: (clock.now() - started) / 1000,
+  }
+}
+
+function untold(history: readonly HistoryEvent<Value>[]): string {
+  const names = [...new Set(history.map(({ f }) => f))].slice(0, 8)
+  return `cannot tell which workload this is (${names.length === 0 ? 'it has no events' : `its operations are ${names.join(', ')}`})`
+}
+
+function judged(
+  model: WorkloadName,
+  history: readonly HistoryEvent<Value>[],
+  { initial, negativeBalances }: VerifyWorkloadOptions,
+): WorkloadDecision {
+  if (negativeBalances !== undefined && model !== 'bank')
+    throw new HistoryError('option', `--negative-balances: only for a bank, not for a ${model} workload; remove it`)
+  switch (model) {
+    case 'bank':
+      return workloads.bank(history, {
+        ...(negativeBalances === undefined ? {} : { negativeBalances }),
+        ...(initial === undefined ? {} : isRecord(initial) || isList(initial) ? { initial } : { total: integer(initial, model) }),
+      })
+    case 'counter':
+      return workloads.counter(history, initial === undefined ? {} : { initial: integer(initial, model) })
+    case 'set':
+      if (initial !== undefined && !isList(initial))
+        throw new HistoryError('option', `--initial ${showValue(initial)}: a set starts from the list of its elements, such as [1, 2]`)
+      return workloads.set(history, initial === undefined ? {} : { initial })
+    case 'long-fork':
+    case 'kafka':
+      if (initial !== undefined) throw new HistoryError('option', `--initial: not for ${model}, whose keys start without values; remove it`)
+      return workloads[model](history)
+  }
+}
+
+function integer(value: Value, model: 'bank' | 'counter'): number | bigint {
+  if (typeof value === 'bigint' || (typeof value === 'number' && Number.isInteger(value))) return value
+  const expected = model === 'bank' ? 'balances such as {"0": 50, "1": 50}, or their total, an integer' : 'an integer'
+  throw new HistoryError('option', `--initial ${showValue(value)}: a ${model} starts from ${expected}`)
+}

@@ -1,0 +1,114 @@
+/** The clients of a run: what each of them waits for, and the history of what they saw. */
+import type { HistoryEvent, Value } from '../properties/index.ts'
+import { type Body, definiteErrors, errorText, NodeFault, refusals } from './message.ts'
+import { BadAnswer, type ClientRequest, type ClientSession, errorCode, type Workload } from './workloads/workload.ts'
+
+/** How long clients wait, in milliseconds of the nodes' clock. */
+const patience = 5000
+
+export interface SimulatedClient {
+  readonly name: string
+  readonly node: string
+  readonly session: ClientSession
+  /** After an operation whose result nobody knows, a client goes on under another name. */
+  process: string
+  crashes: number
+  requests: number
+  /** How often it was refused in a row. */
+  refusals: number
+  open: { readonly operation: ClientRequest; readonly request: number; readonly until: number } | null
+}
+
+export class Clients {
+  readonly all: SimulatedClient[] = []
+  readonly history: HistoryEvent<Value>[] = []
+  /** Of each process: the node that it talks to. */
+  readonly nodeOf: Map<string, string> = new Map()
+  /** Of operations that ended in an error, by its text. */
+  readonly errors: Map<string, number> = new Map()
+  /** Operations that are over and were not refused. */
+  done = 0
+  readonly #workload: Workload
+
+  constructor(workload: Workload) {
+    this.#workload = workload
+  }
+
+  add(name: string, node: string): SimulatedClient {
+    const client: SimulatedClient = { name, node, session: new Map(), process: name, crashes: 0, requests: 0, refusals: 0, open: null }
+    this.all.push(client)
+    this.nodeOf.set(name, node)
+    return client
+  }
+
+  find(name: string): SimulatedClient | undefined {
+    return this.all.find((client) => client.name === name)
+  }
+
+  /** Begins an operation; the request to send. */
+  invoke(client: SimulatedClient, operation: ClientRequest, now: number): Body {
+    const request = ++client.requests
+    this.#record(client, 'invoke', operation, operation.value)
+    client.open = { operation, request, until: now + patience }
+    return { ...this.#workload.request(operation, client.session), msg_id: request }
+  }
+
+  /**
+   * An answer that comes too late says nothing.
+   * @throws NodeFault for one that the workload cannot read
+   */
+  answer(node: string, name: string, reply: Body): void {
+    const client = this.find(name)
+    if (client === undefined || client.open === null || client.open.request !== reply.in_reply_to) return
+    const { operation } = client.open
+    if (reply.type !== 'error') {
+      const value = read(node, operation, () => this.#workload.answer(operation, reply, client.session))
+      this.#complete(client, 'ok', value)
+      return
+    }
+    const code = read(node, operation, () => errorCode(reply))
+    const result = this.#workload.resultOfError?.(operation, code) ?? null
+    if (result !== null) {
+      this.#complete(client, 'ok', result.value)
+      return
+    }
+    const text = errorText(reply)
+    this.errors.set(text, (this.errors.get(text) ?? 0) + 1)
+    const before = client.refusals
+    this.#complete(client, definiteErrors.has(code) ? 'fail' : 'info', operation.value)
+    if (!refusals.has(code)) return
+    this.done--
+    client.refusals = before + 1
+  }
+
+  /** Ends what has waited too long. */
+  expire(now: number): void {
+    for (const client of this.all)
+      if (client.open !== null && client.open.until <= now) this.#complete(client, 'info', client.open.operation.value)
+  }
+
+  #complete(client: SimulatedClient, type: 'ok' | 'fail' | 'info', value: Value): void {
+    const { open } = client
+    if (open === null) return
+    this.#record(client, type, open.operation, value)
+    client.open = null
+    client.refusals = 0
+    this.done++
+    if (type !== 'info') return
+    client.process = `${client.name}.${++client.crashes}`
+    this.nodeOf.set(client.process, client.node)
+  }
+
+  #record({ process }: SimulatedClient, type: HistoryEvent['type'], { f, key }: ClientRequest, value: Value): void {
+    this.history.push({ index: this.history.length, process, type, f, value, ...(key === undefined ? {} : { key }) })
+  }
+}
+
+function read<T>(node: string, { f }: ClientRequest, answer: () => T): T {
+  try {
+    return answer()
+  } catch (error) {
+    if (!(error instanceof BadAnswer)) throw error
+    throw new NodeFault(node, 'bad-answer', `${node} sent an invalid answer to ${f}: ${error.message}`)
+  }
+}

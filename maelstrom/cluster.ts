@@ -1,0 +1,201 @@
+/** Nodes and clients, with the network and the services between them: what each step does to them. */
+import type { Value } from '../properties/index.ts'
+import { Clients } from './clients.ts'
+import { type Body, bodyJson, type Message, NodeFault, readMessage, requireFields, shortened } from './message.ts'
+import { type MessageInFlight, Network } from './network.ts'
+import type { NodeProgram, SimulatedNode } from './node-process.ts'
+import { newerOf, type ScheduleStep, type TakenStep } from './schedule.ts'
+import { startServices } from './services.ts'
+import type { Workload } from './workloads/workload.ts'
+
+export interface LogEntry extends TakenStep {
+  readonly message: Message | null
+  /** It was not decided by the scheduler. */
+  readonly isClosing: boolean
+}
+
+export interface ClusterOptions {
+  readonly workload: Workload
+  /** Fresh ones. */
+  readonly nodes: readonly SimulatedNode[]
+  readonly clock: NodeProgram['clock']
+}
+
+export class SimulatedCluster {
+  readonly nodes: readonly SimulatedNode[]
+  readonly clients: Clients
+  readonly network: Network = new Network()
+  readonly services: ReturnType<typeof startServices> = startServices()
+  readonly isVirtual: boolean
+  readonly log: LogEntry[] = []
+  /** Whether the scheduler has had enough, and no longer decides what happens. */
+  isClosing = false
+  /** Nodes that have answered `init`: some take in messages one beside the other, and would not know who they are. */
+  readonly ready: Set<string> = new Set()
+  /** Of each node: in how many milliseconds its next timer ends. */
+  readonly #timers = new Map<string, number | null>()
+  /** The numbers of requests, by sender: whichever node knows the answer may give it. */
+  readonly #asked = new Map<string, Set<Value>>()
+  /** What nodes have answered to `ask`. */
+  readonly #replies = new Map<Value, Body>()
+  readonly #started = performance.now()
+  #virtualTime = 0
+  #chain = ''
+  #chains = 0
+  #cause = 0
+  #isFirstOfChain = true
+  #answers = 0
+
+  constructor({ workload, nodes, clock }: ClusterOptions) {
+    this.nodes = nodes
+    this.clients = new Clients(workload)
+    this.isVirtual = clock === 'virtual'
+  }
+
+  get names(): readonly string[] {
+    return this.nodes.map(({ id }) => id)
+  }
+
+  /** In milliseconds. */
+  get now(): number {
+    return this.isVirtual ? this.#virtualTime : performance.now() - this.#started
+  }
+
+  /** When the next timer of a node ends. */
+  get nodeTimer(): number | null {
+    const timers = [...this.#timers.values()].filter((ms) => ms !== null)
+    return timers.length === 0 ? null : Math.min(...timers)
+  }
+
+  /** Sends a request that no client makes. Returns its number. */
+  ask(node: string, body: Body): number {
+    const request = ++this.#answers
+    this.#send({ src: 'c0', dest: node, body: { ...body, msg_id: request } })
+    return request
+  }
+
+  replyTo(request: number): Body | undefined {
+    return this.#replies.get(request)
+  }
+
+  async take(step: ScheduleStep): Promise<void> {
+    this.#follow(step)
+    const message = 'message' in step ? (this.network.pool.find(({ id }) => id === step.message) ?? null) : null
+    const newer = message === null ? 0 : newerOf(message, this.network.pool)
+    this.log.push({ step, newer, cause: this.#cause, message, isClosing: this.isClosing })
+    switch (step.do) {
+      case 'invoke': {
+        const { client, f, value, key } = step
+        const caller = this.clients.find(client)
+        if (caller === undefined) break
+        const body = this.clients.invoke(caller, { f, value, ...(key === undefined ? {} : { key }) }, this.now)
+        this.#send({ src: caller.name, dest: caller.node, body })
+        break
+      }
+      case 'deliver':
+        if (message !== null) await this.#deliver(message, step.pick ?? 0)
+        break
+      case 'drop':
+        this.network.take(step.message)
+        break
+      case 'duplicate':
+        this.network.duplicate(step.message)
+        break
+      case 'partition':
+        this.network.part(step.groups)
+        break
+      case 'heal':
+        this.network.heal()
+        break
+      case 'advance':
+        await this.advance(step.ms)
+    }
+  }
+
+  /** The first message that a step sends continues its chain of events. */
+  #follow(step: ScheduleStep): void {
+    const message = 'message' in step ? this.network.pool.find(({ id }) => id === step.message) : undefined
+    this.#chain = message?.chain ?? (step.do === 'invoke' ? step.client : 'time')
+    this.#isFirstOfChain = step.do !== 'advance'
+    this.#cause = message?.cause ?? this.log.length
+  }
+
+  #send(message: Message): void {
+    const { src, body } = message
+    if (body.msg_id !== undefined) this.#asked.set(src, (this.#asked.get(src) ?? new Set()).add(body.msg_id))
+    const chain = this.#isFirstOfChain ? this.#chain : `${this.#chain}.${++this.#chains}`
+    this.#isFirstOfChain = false
+    this.network.post(message, chain, this.#cause)
+  }
+
+  async #deliver({ id }: MessageInFlight, pick: number): Promise<void> {
+    const sent = this.network.take(id)
+    if (sent === null) return
+    const { src, dest, body } = sent
+    const node = this.nodes.find((one) => one.id === dest)
+    if (node !== undefined) {
+      const { next } = await node.send(bodyJson({ src, dest, body: body as Value }))
+      this.#timers.set(node.id, next)
+      this.collect()
+      return
+    }
+    const service = this.services.get(dest)
+    if (service !== undefined) {
+      // A node may write in the name of a service; two of them would answer each other forever.
+      if (this.services.has(src)) return
+      const reply = service.apply(src, body, pick)
+      const ids = body.msg_id === undefined ? {} : { in_reply_to: body.msg_id }
+      this.#send({ src: dest, dest: src, body: { ...reply, msg_id: ++this.#answers, ...ids } })
+      return
+    }
+    if (dest === 'c0') this.#replies.set(body.in_reply_to ?? null, body)
+    else this.clients.answer(src, dest, body)
+  }
+
+  async advance(ms: number): Promise<void> {
+    if (this.isVirtual) {
+      const rests = await Promise.all(this.nodes.map((node) => node.advance(ms)))
+      for (const [i, { next }] of rests.entries()) this.#timers.set(this.names[i] as string, next)
+      this.#virtualTime += ms
+    } else {
+      await Promise.race(this.nodes.map((node) => node.advance(ms)))
+    }
+    this.collect()
+    this.clients.expire(this.now)
+  }
+
+  /** Puts what the nodes have written onto the network. */
+  collect(): void {
+    for (const node of this.nodes) {
+      for (const line of node.takeLines()) {
+        const message = readMessage(node.id, line)
+        this.#require(node.id, message, line)
+        if (message.dest === 'c0') this.ready.add(node.id)
+        this.#send(message)
+      }
+      const fault = node.fault()
+      if (fault !== null) throw fault
+    }
+  }
+
+  /** @param node the one that wrote the message: it may pass on what others have sent, in their name */
+  #require(node: string, message: Message, line: string): void {
+    const { src, dest, body } = message
+    if (!this.#exists(src)) throw new NodeFault(node, 'unknown-sender', `${node} sent a message with src ${src}: ${shortened(line)}`)
+    if (!this.#exists(dest))
+      throw new NodeFault(node, 'unknown-receiver', `${node} sent a message to ${dest}, which does not exist: ${shortened(line)}`)
+    if (this.names.includes(dest)) return
+    if (this.services.has(dest)) {
+      requireFields(node, message, 'service', line)
+      return
+    }
+    requireFields(node, message, 'client', line)
+    const request = body.in_reply_to ?? null
+    if (this.#asked.get(dest)?.has(request)) return
+    throw new NodeFault(node, 'unasked', `${node} answered message ${request} of ${dest}, which ${dest} never sent: ${shortened(line)}`)
+  }
+
+  #exists(name: string): boolean {
+    return name === 'c0' || this.names.includes(name) || this.services.has(name) || this.clients.find(name) !== undefined
+  }
+}

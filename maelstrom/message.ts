@@ -1,0 +1,120 @@
+/**
+ * The messages of Maelstrom's protocol: a node is a program that reads and writes them as lines of JSON. Source: Kingsbury, Maelstrom
+ * (Jepsen), its protocol and its services.
+ */
+import { isRecord, type Value } from '../properties/index.ts'
+import type { Integer } from '../properties/isolation/workloads/integer.ts'
+import { parseJson } from '../histories/formats/json.ts'
+import { showJson } from '../histories/formats/write.ts'
+
+/** Only clients and services need these fields; between nodes a body may have any. */
+export interface Body {
+  readonly type?: Value
+  readonly msg_id?: Value
+  readonly in_reply_to?: Value
+  readonly [field: string]: Value | undefined
+}
+
+export interface Message {
+  readonly src: string
+  readonly dest: string
+  readonly body: Body
+}
+
+/** What a node did that no node may do, whatever it computes: it ended, or broke the protocol. One line for people. */
+export class NodeFault extends Error {
+  override readonly name = 'NodeFault'
+  readonly node: string
+  readonly kind: FaultKind
+
+  constructor(node: string, kind: FaultKind, message: string) {
+    super(message)
+    this.node = node
+    this.kind = kind
+  }
+}
+
+export type FaultKind =
+  | 'ended'
+  | 'not-json'
+  | 'not-a-message'
+  | 'unknown-sender'
+  | 'unknown-receiver'
+  | 'unasked'
+  | 'bad-answer'
+  | 'no-rest'
+
+/**
+ * Reads a line that a node has written.
+ * @throws NodeFault for what is no message of the protocol
+ */
+export function readMessage(node: string, line: string): Message {
+  const data = parseJson(line, () => {
+    throw new NodeFault(node, 'not-json', `${node} sent invalid JSON: ${shortened(line)}`)
+  })
+  if (!isRecord(data)) throw malformed(node, 'form', line)
+  const { src, dest, body } = data
+  if (typeof src !== 'string') throw malformed(node, 'src', line)
+  if (typeof dest !== 'string') throw malformed(node, 'dest', line)
+  if (!isRecord(body)) throw malformed(node, 'body', line)
+  return { src, dest, body }
+}
+
+/**
+ * What clients and services need of a message, which other nodes do not.
+ * @throws NodeFault that names the field
+ */
+export function requireFields(node: string, { body }: Message, receiver: 'client' | 'service', line: string): void {
+  if (typeof body.type !== 'string') throw malformed(node, 'body.type', line)
+  if (receiver === 'service') return
+  if (!isInteger(body.in_reply_to)) throw malformed(node, 'body.in_reply_to', line)
+  if (body.msg_id !== undefined && !isInteger(body.msg_id)) throw malformed(node, 'body.msg_id', line)
+}
+
+function malformed(node: string, place: string, line: string): NodeFault {
+  return new NodeFault(node, 'not-a-message', `${node} sent a message with an invalid ${place}: ${shortened(line)}`)
+}
+
+function isInteger(value: Value | undefined): boolean {
+  return typeof value === 'bigint' || Number.isSafeInteger(value)
+}
+
+/** The errors of the protocol after which the operation has certainly not happened; of all others nobody knows. */
+export const definiteErrors: ReadonlySet<Integer> = new Set([1, 10, 11, 12, 14, 20, 21, 22, 30])
+
+/** Those by which a node says no more than that it cannot now, such as one that is not the leader. */
+export const refusals: ReadonlySet<Integer> = new Set([1, 11, 14, 30])
+
+const names: Readonly<Record<number, string>> = {
+  0: 'timeout',
+  1: 'node not found',
+  10: 'not supported',
+  11: 'temporarily unavailable',
+  12: 'malformed request',
+  13: 'crash',
+  14: 'abort',
+  20: 'key does not exist',
+  21: 'key already exists',
+  22: 'precondition failed',
+  30: 'transaction conflict',
+}
+
+/** `error 20, key does not exist` */
+export function errorText({ code, text }: Body): string {
+  const name = typeof code === 'number' ? names[code] : undefined
+  const words = name ?? (typeof text === 'string' ? shortened(text, 60) : '')
+  return `error ${String(code)}${words === '' ? '' : `, ${words}`}`
+}
+
+export function shortened(text: string, max: number = 120): string {
+  return text.length > max ? `${text.slice(0, max - 1)}…` : text
+}
+
+export function bodyJson(body: Body): string {
+  return showJson(body as Value)
+}
+
+/** A body as part of a sentence. */
+export function bodyText(body: Body): string {
+  return shortened(bodyJson(body))
+}

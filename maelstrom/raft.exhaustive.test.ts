@@ -1,0 +1,46 @@
+/** That the usual fault of a Raft is found soon and shown in a few steps, and that the right one is called right. */
+import { describe, expect, it } from 'vitest'
+import { seeded } from '../core/random.ts'
+import { isThorough } from '../core/testing/effort.ts'
+import { explorer } from './explorer.ts'
+import { type DeliveryScheduler, similar } from './schedule.ts'
+import { shrink } from './shrink.ts'
+import { type Simulated, simulate } from './simulation.ts'
+import { insideNodes } from './testing/inside-nodes.ts'
+import { linKv } from './workloads/lin-kv.ts'
+
+const ops = 20
+
+function runner(program: string): (seed: number, scheduler?: DeliveryScheduler) => Promise<Simulated | null> {
+  const nodeOf = insideNodes(['raft.mjs', program])
+  return async (seed, scheduler) => {
+    const random = seeded(seed)
+    const operations = linKv.operations(random, 10 * ops)
+    const explored = explorer({ strategy: 'delays', drops: 0, duplicates: 0, partitions: 0, ops }, random)
+    const nodes = [0, 1, 2].map((i) => nodeOf(`n${i}`, seed * 1009 + i))
+    const run = await simulate({ workload: linKv, nodes, clock: 'virtual', clients: 3, operations, wanted: ops }, scheduler ?? explored)
+    expect(run.fault).toBeNull()
+    return linKv.judge(run, {}).verdict === 'violated' ? run : null
+  }
+}
+
+describe('a Raft', () => {
+  it.each(isThorough ? [1, 2, 3, 4, 5] : [1, 3])(
+    'whose followers take back what they have loses a write within 100 schedules, and in at most 30 steps: seed %i',
+    async (first) => {
+      const run = runner('lin-kv-raft-truncating.mjs')
+      let seed = first * 1000
+      let found = await run(seed)
+      while (found === null && seed < first * 1000 + 99) found = await run(++seed)
+      expect(found).not.toBeNull()
+      const options = { runsMax: 300, mayGoOn: () => true }
+      const smallest = await shrink(found as Simulated, (steps) => run(seed, similar(steps)), options)
+      expect(smallest.found.steps.length).toBeLessThanOrEqual(30)
+    },
+  )
+
+  it('that is right passes', async () => {
+    const run = runner('lin-kv-raft.mjs')
+    for (let seed = 1000; seed < 1100; seed++) expect(await run(seed)).toBeNull()
+  })
+})

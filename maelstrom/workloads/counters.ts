@@ -1,0 +1,60 @@
+/** Counters: once the network has healed and everything has arrived, every node reads the sum of what was added. */
+import type { Random } from '../../core/random.ts'
+import { judgeCounter, showValue } from '../../properties/index.ts'
+import { integerOf } from '../../properties/isolation/workloads/integer.ts'
+import { showWorkload } from '../../histories/drawing/show-workload.ts'
+import {
+  acknowledged,
+  BadAnswer,
+  type ClientRequest,
+  completed,
+  field,
+  judgedBy,
+  type Observed,
+  unanswered,
+  type Workload,
+  type WorkloadResult,
+} from './workload.ts'
+
+export const growOnlyCounter: Workload = counter('g-counter', 'a counter that only grows', (random) => random(5))
+export const plusMinusCounter: Workload = counter('pn-counter', 'a counter that can also decrease', (random) => random(10) - 5)
+
+function counter(name: string, about: string, delta: (random: Random) => number): Workload {
+  return {
+    name,
+    about: `${about}, with the same final value on every node`,
+    operations: (random, count) =>
+      Array.from(
+        { length: count },
+        (_, i): ClientRequest => (i === 0 || random(3) > 0 ? { f: 'add', value: delta(random) } : { f: 'read', value: null }),
+      ),
+    request: ({ f, value }) => (f === 'add' ? { type: 'add', delta: value } : { type: 'read' }),
+    answer: ({ f }, reply) => {
+      if (f === 'add') return acknowledged(reply, 'add_ok')
+      const value = field(reply, 'value', 'read_ok')
+      if (integerOf(value) !== null) return value
+      throw new BadAnswer(`expected a whole number, found ${showValue(value)}`)
+    },
+    final: [{ f: 'read', value: null }],
+    judge: judgeSums,
+  }
+}
+
+/** Reads before the end may miss anything, so that only the last ones are looked at. */
+function judgeSums({ history, nodeOf, finalFrom }: Observed): WorkloadResult {
+  const finals = history.filter(({ f, index }) => f === 'add' || index >= finalFrom)
+  const decision = judgeCounter(finals)
+  const checked = completed(history, 'add').length
+  if (decision.verdict === 'violated')
+    return {
+      verdict: 'violated',
+      reason: decision.findings[0]?.sentence ?? decision.note,
+      checked,
+      show: (options) => showWorkload({ model: 'counter', history: finals, decision, seconds: 0 }, options),
+    }
+  const property = "every node's final read returns the sum"
+  const nodes = [...new Set(nodeOf.values())]
+  const answered = new Set(finals.flatMap(({ f, type, process }) => (f === 'read' && type === 'ok' ? [nodeOf.get(String(process))] : [])))
+  const silent = nodes.find((node) => !answered.has(node))
+  return silent === undefined ? judgedBy(property, [], decision.note, checked) : unanswered(property, silent, checked)
+}

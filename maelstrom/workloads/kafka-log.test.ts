@@ -1,0 +1,80 @@
+import { describe, expect, it } from 'vitest'
+import type { HistoryEvent, Value } from '../../properties/index.ts'
+import { kafkaProblems } from './kafka-log.ts'
+
+type Call = readonly [process: string, event: { readonly f: string; readonly key?: string; readonly value: Value }, result: Value]
+
+/** Calls one after the other. */
+function history(...calls: readonly Call[]): readonly HistoryEvent<Value>[] {
+  return calls.flatMap(([process, event, result], i) => [
+    { index: 2 * i, process, type: 'invoke', ...event },
+    { index: 2 * i + 1, process, type: 'ok', ...event, value: result },
+  ])
+}
+const send = (process: string, msg: number, offset: number): Call => [
+  process,
+  { f: 'send', key: 'k', value: msg },
+  { key: 'k', msg, offset },
+]
+const poll = (process: string, from: number, ...messages: readonly (readonly [number, number])[]): Call => [
+  process,
+  { f: 'poll', value: null },
+  { from: { k: from }, messages: { k: messages } },
+]
+const list = (process: string, committed: number): Call => [process, { f: 'list', value: null }, { k: committed }]
+const two = [send('a', 1, 0), send('a', 2, 1)]
+
+describe('logs of messages', () => {
+  it('may have holes where nothing was sent, and may lag', () => {
+    expect(
+      kafkaProblems(
+        history(
+          ...[send('a', 1, 0), send('b', 2, 5), poll('a', 0, [0, 1]), poll('a', 1), send('b', 3, 6)],
+          ...[poll('a', 1, [5, 2], [6, 3]), list('b', 6), poll('c', 0, [0, 1])],
+        ),
+      ),
+    ).toEqual([])
+  })
+
+  it.each([
+    [
+      'two messages at one offset',
+      [send('a', 1, 0), send('b', 2, 0)],
+      'offset 0 of k holds 1 for process a, who sent it, but offset 0 of k holds 2 for process b, who sent it',
+    ],
+    [
+      'a message at two offsets',
+      [send('a', 1, 0), poll('b', 0, [3, 1])],
+      'offset 0 of k holds 1 for process a, who sent it, but offset 3 of k holds 1 for process b, who polled it',
+    ],
+    [
+      'a message that nobody sent',
+      [send('a', 1, 0), poll('b', 0, [0, 1], [1, 9])],
+      'offset 1 of k holds 9 for process b, who polled it, but nobody sent it',
+    ],
+    ['a poll that goes back', [...two, poll('b', 0, [1, 2], [0, 1])], 'process b polled 1 at offset 0 of k right after 2 at offset 1'],
+    [
+      'a message that no poll returns',
+      [...two, poll('b', 0, [1, 2])],
+      'offset 0 of k holds 1 for process a, who sent it, but nobody polled it, although offset 1 of k holds 2 for process b, who polled it',
+    ],
+    ['offsets of sends that fall', [send('a', 1, 4), send('a', 2, 3)], 'process a sent 2 at offset 3 of k right after 1 at offset 4'],
+    [
+      'a poll that begins too early',
+      [...two, poll('b', 1, [0, 1], [1, 2])],
+      'the poll of k by b (event 5) begins at offset 0, before 1, the requested offset',
+    ],
+    [
+      'a poll that begins behind what others see',
+      [...two, poll('b', 0, [1, 2]), poll('a', 0, [0, 1], [1, 2])],
+      'the poll of k by b (event 5) begins at offset 1, but from 0, the requested offset, the next message is at 0',
+    ],
+    [
+      'a commit of what nobody has read',
+      [...two, list('b', 1)],
+      'b reads 1 as the committed offset of k, but no client has polled that far',
+    ],
+  ])('with %s are wrong', (_, calls, sentence) => {
+    expect(kafkaProblems(history(...calls))[0]).toBe(sentence)
+  })
+})

@@ -1,0 +1,99 @@
+/** Logs of messages, of which each has an offset; clients send, poll from where they are, and commit how far they have come. */
+import type { Random } from '../../core/random.ts'
+import { isList, isRecord, showValue, type Value } from '../../properties/index.ts'
+import { integerOf, minus, plus } from '../../properties/isolation/workloads/integer.ts'
+import { kafkaProblems } from './kafka-log.ts'
+import { acknowledged, BadAnswer, type ClientRequest, type ClientSession, completed, field, judgedBy, type Workload } from './workload.ts'
+
+const keys = ['k1', 'k2']
+
+export const kafka: Workload = {
+  name: 'kafka',
+  about: 'append-only logs with increasing offsets, read without gaps',
+  operations,
+  request: ({ f, key = null, value }, session) => {
+    switch (f) {
+      case 'send':
+        return { type: 'send', key, msg: value }
+      case 'poll':
+        return { type: 'poll', offsets: Object.fromEntries(keys.map((one) => [one, session.get(one) ?? 0])) }
+      case 'poll-all':
+        return { type: 'poll', offsets: Object.fromEntries(keys.map((one) => [one, 0])) }
+      case 'commit':
+        return { type: 'commit_offsets', offsets: processed(session) }
+      default:
+        return { type: 'list_committed_offsets', keys }
+    }
+  },
+  // An empty map or list is null in some languages.
+  answer: ({ f, key = null, value }, reply, session) => {
+    switch (f) {
+      case 'send':
+        return { key, msg: value, offset: offset(field(reply, 'offset', 'send_ok')) }
+      case 'poll':
+        return polled(field(reply, 'msgs', 'poll_ok') ?? {}, session)
+      case 'poll-all':
+        return polled(field(reply, 'msgs', 'poll_ok') ?? {}, new Map())
+      case 'commit':
+        acknowledged(reply, 'commit_offsets_ok')
+        return processed(session)
+      default:
+        return offsets(field(reply, 'offsets', 'list_committed_offsets_ok') ?? {})
+    }
+  },
+  final: [{ f: 'poll-all', value: null }],
+  judge: ({ history }) => {
+    const sends = completed(history, 'send').length
+    const polls = [...completed(history, 'poll'), ...completed(history, 'poll-all')]
+    return judgedBy(
+      'no message is lost, duplicated, moved or out of order',
+      kafkaProblems(history),
+      `${sends} messages were sent; ${polls.length} polls are in order and skip none of them`,
+      polls.filter(({ result }) => hasMessages(result)).length,
+    )
+  },
+}
+
+function operations(random: Random, count: number): readonly ClientRequest[] {
+  return Array.from({ length: count }, (_, i): ClientRequest => {
+    const kind = i === 0 ? 0 : random(10)
+    if (kind < 5) return { f: 'send', key: keys[random(keys.length)] as string, value: i }
+    return { f: kind < 8 ? 'poll' : kind < 9 ? 'commit' : 'list', value: null }
+  })
+}
+
+/** The last offsets that a client has seen, by key. */
+function processed(session: ClientSession): Value {
+  return Object.fromEntries([...session].map(([key, next]) => [key, minus(next, 1)]))
+}
+
+/** What was polled, with the offsets that were asked for; the client goes on behind. */
+function polled(messages: Value, session: ClientSession): Value {
+  if (!isRecord(messages)) throw new BadAnswer(`expected lists of [offset message] by key, found ${showValue(messages)}`)
+  const from = Object.fromEntries(keys.map((one) => [one, session.get(one) ?? 0]))
+  for (const [key, pairs] of Object.entries(messages)) {
+    if (pairs === null) continue
+    if (!isList(pairs)) throw new BadAnswer(`expected pairs [offset message], found ${showValue(pairs)} for ${key}`)
+    for (const pair of pairs) {
+      const offset = isList(pair) && pair.length === 2 ? integerOf(pair[0]) : null
+      if (offset === null) throw new BadAnswer(`expected pairs [offset message], found ${showValue(pairs)} for ${key}`)
+      if (offset >= (session.get(key) ?? 0)) session.set(key, plus(offset, 1))
+    }
+  }
+  return { from, messages }
+}
+
+function hasMessages(result: Value): boolean {
+  const messages = isRecord(result) ? result['messages'] : undefined
+  return isRecord(messages) && Object.values(messages).some((pairs) => isList(pairs) && pairs.length > 0)
+}
+
+function offsets(value: Value): Value {
+  if (isRecord(value) && Object.values(value).every((one) => integerOf(one) !== null)) return value
+  throw new BadAnswer(`expected an offset for each key, found ${showValue(value)}`)
+}
+
+function offset(value: Value): Value {
+  if (integerOf(value) !== null) return value
+  throw new BadAnswer(`expected an offset, found ${showValue(value)}`)
+}

@@ -1,0 +1,80 @@
+/**
+ * Sets that only grow, and broadcast, which is one: once the network has healed and everything has arrived, every node knows of every
+ * element whose addition was acknowledged, and no node ever knew of one that nobody added.
+ */
+import type { Random } from '../../core/random.ts'
+import { type HistoryEvent, isList, judgeSet, showValue, type Value, type WorkloadDecision } from '../../properties/index.ts'
+import { showWorkload } from '../../histories/drawing/show-workload.ts'
+import {
+  acknowledged,
+  BadAnswer,
+  type ClientRequest,
+  completed,
+  field,
+  judgedBy,
+  type Observed,
+  unanswered,
+  type Workload,
+  type WorkloadResult,
+} from './workload.ts'
+
+export const broadcast: Workload = {
+  name: 'broadcast',
+  about: 'every value sent to one node finally reaches all nodes',
+  operations: addsAndReads,
+  request: ({ f, value }) => (f === 'add' ? { type: 'broadcast', message: value } : { type: 'read' }),
+  answer: ({ f }, reply) => (f === 'add' ? acknowledged(reply, 'broadcast_ok') : elements(field(reply, 'messages', 'read_ok'))),
+  setup: (_, nodes) => ({
+    type: 'topology',
+    topology: Object.fromEntries(nodes.map((node) => [node, nodes.filter((one) => one !== node)])),
+  }),
+  final: [{ f: 'read', value: null }],
+  judge: judgeSets,
+}
+
+export const growOnlySet: Workload = {
+  name: 'g-set',
+  about: 'a set that only grows, with the same final elements on every node',
+  operations: addsAndReads,
+  request: ({ f, value }) => (f === 'add' ? { type: 'add', element: value } : { type: 'read' }),
+  answer: ({ f }, reply) => (f === 'add' ? acknowledged(reply, 'add_ok') : elements(field(reply, 'value', 'read_ok'))),
+  final: [{ f: 'read', value: null }],
+  judge: judgeSets,
+}
+
+function addsAndReads(random: Random, count: number): readonly ClientRequest[] {
+  return Array.from({ length: count }, (_, i) => (i === 0 || random(3) > 0 ? { f: 'add', value: i } : { f: 'read', value: null }))
+}
+
+function elements(value: Value): Value {
+  // The empty list of some languages.
+  if (value === null) return []
+  if (isList(value)) return value
+  throw new BadAnswer(`expected the list of all elements, found ${showValue(value)}`)
+}
+
+/** Each node by its last read, and then the whole history for what was never added. */
+function judgeSets({ history, nodeOf, finalFrom }: Observed): WorkloadResult {
+  const nodes = [...new Set(nodeOf.values())]
+  const ofNode = (node: string): readonly HistoryEvent<Value>[] =>
+    history.filter(({ f, process, index }) => f === 'add' || (index >= finalFrom && nodeOf.get(String(process)) === node))
+  const parts = [...nodes.map((node) => ({ where: node, events: ofNode(node) })), { where: 'all nodes', events: history }]
+  const decided = parts.map(({ where, events }) => ({ where, events, decision: judgeSet(events) }))
+  const adds = completed(history, 'add').length
+  const worst = decided.find(({ decision }) => decision.verdict === 'violated')
+  if (worst !== undefined) return shown(worst.where, worst.decision, worst.events, adds)
+  const property = "every node's final read contains every acknowledged element"
+  const silent = decided.find(({ events }) => !events.some(({ f, type }) => f === 'read' && type === 'ok'))
+  if (silent !== undefined) return unanswered(property, silent.where, adds)
+  return judgedBy(property, [], `${nodes.length} nodes have all ${adds} acknowledged elements`, adds)
+}
+
+function shown(where: string, decision: WorkloadDecision, history: readonly HistoryEvent<Value>[], checked: number): WorkloadResult {
+  const [first] = decision.findings
+  return {
+    verdict: 'violated',
+    reason: `${where}: ${first?.sentence ?? decision.note}`,
+    checked,
+    show: (options) => showWorkload({ model: 'set', history, decision, seconds: 0 }, { ...options, file: `as seen by ${where}` }),
+  }
+}

@@ -1,0 +1,95 @@
+/** Transactions on lists or registers, judged at an isolation level. */
+import type { Random } from '../../core/random.ts'
+import {
+  equal,
+  isList,
+  isolationLevelOf,
+  judgeIsolation,
+  showValue,
+  tableOf,
+  transactionsOf,
+  type Value,
+} from '../../properties/index.ts'
+import { integerOf } from '../../properties/isolation/workloads/integer.ts'
+import { isolationReason, showIsolation } from '../../histories/drawing/show-isolation.ts'
+import {
+  BadAnswer,
+  type ClientRequest,
+  completed,
+  field,
+  type Observed,
+  type Workload,
+  type WorkloadJudgeOptions,
+  type WorkloadResult,
+} from './workload.ts'
+
+/** As Maelstrom judges unless told otherwise. */
+const defaultLevel = 'strict-serializable'
+
+type Write = 'append' | 'w'
+
+export const txnListAppend: Workload = transactions('txn-list-append', 'transactions that read and append to lists', 'append')
+export const txnRwRegister: Workload = transactions('txn-rw-register', 'transactions that read and write registers', 'w')
+
+function transactions(name: string, about: string, write: Write): Workload {
+  return {
+    name,
+    about,
+    defaultLevel,
+    operations: (random, count) => operations(write, random, count),
+    request: ({ value }) => ({ type: 'txn', txn: value }),
+    answer: ({ value }, reply) => sameTransaction(write, value, field(reply, 'txn', 'txn_ok')),
+    final: [],
+    judge: (observed, options) => judge(write, observed, options),
+  }
+}
+
+/** Of three keys, which are replaced by others now and then so that lists stay short. No value is written twice to a key. */
+function operations(write: Write, random: Random, count: number): readonly ClientRequest[] {
+  const written = new Map<number, number>()
+  return Array.from({ length: count }, (_, i) => {
+    const first = Math.floor(i / 20) * 2
+    const steps = Array.from({ length: 1 + random(4) }, (): Value => {
+      const key = first + random(3)
+      if (random(2) === 0) return ['r', key, null]
+      const value = (written.get(key) ?? 0) + 1
+      written.set(key, value)
+      return [write, key, value]
+    })
+    return { f: 'txn', value: steps }
+  })
+}
+
+/** What is answered is what was asked, with the reads filled in. */
+function sameTransaction(write: Write, asked: Value, answered: Value): Value {
+  const wanted = isList(asked) ? asked : []
+  const found = isList(answered) ? answered : []
+  const isSame = wanted.length === found.length && wanted.every((step, i) => isFilledIn(write, step, found[i] ?? null))
+  if (isSame) return answered
+  throw new BadAnswer(`the answer to transaction ${showValue(asked)} contains another one, ${showValue(answered)}`)
+}
+
+function isFilledIn(write: Write, asked: Value, answered: Value): boolean {
+  if (!isList(asked) || !isList(answered) || answered.length !== 3) return false
+  const [f, , value = null] = answered
+  if (!equal(answered.slice(0, 2), asked.slice(0, 2))) return false
+  if (f !== 'r') return equal(value, asked[2])
+  return value === null || (write === 'append' ? isList(value) : integerOf(value) !== null)
+}
+
+function judge(write: Write, { history }: Observed, { level = defaultLevel }: WorkloadJudgeOptions): WorkloadResult {
+  const name = isolationLevelOf(level) ?? defaultLevel
+  const judgement = judgeIsolation(tableOf(transactionsOf(history)), { levels: [name] })
+  const [judged] = judgement.levels
+  const verdict = judged?.verdict === 'holds' || judged?.verdict === 'violated' ? judged.verdict : 'unknown'
+  const steps = completed(history, 'txn').flatMap(({ result }) => result as readonly (readonly Value[])[])
+  return {
+    verdict,
+    checked: steps.some(([f]) => f === write) ? steps.filter(([f]) => f === 'r').length : 0,
+    reason:
+      verdict === 'violated'
+        ? isolationReason(judgement)
+        : `${judgement.transactions.committed} committed transactions: ${name} ${verdict}`,
+    show: (options) => showIsolation(judgement, { ...options, model: write === 'append' ? 'list-append' : 'rw-register' }),
+  }
+}

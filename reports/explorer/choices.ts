@@ -1,0 +1,53 @@
+/** What can happen in a state, and what each step would change. */
+import type { State } from '../../checker/index.ts'
+import { groupsOf } from '../../core/groups.ts'
+import { sameJson } from '../../core/json.ts'
+import { executionOf } from '../../traces/drawing/execution.ts'
+import { laneTitle } from '../../traces/drawing/lane-state.ts'
+import { kindOf } from '../../traces/drawing/literal.ts'
+import type { DrawnStep, TraceMessage } from '../html/document.ts'
+import { pathView } from '../html/trace-view.ts'
+import type { Possible } from './api.ts'
+import { digestOf, type Offer, type Stop, type Walker } from './walker.ts'
+
+export function choicesAt(walker: Walker, here: Stop): Possible[] {
+  return walker.offers(here).map((offer, choice) => possible(walker, here.state, offer, choice))
+}
+
+function possible({ program }: Walker, before: State, offer: Offer, choice: number): Possible {
+  const { steps, messages, lanes } = pathView(executionOf({ program, states: [before, offer.after], transitions: [offer] }))
+  const { lane: taker = null, writes: _, ...step } = steps[0] as DrawnStep
+  const names = lanes.map(({ name }) => name)
+  const lane = lanes[taker ?? -1]
+  const isParty = lane !== undefined && lane.kind !== 'environment'
+  return {
+    choice,
+    process: isParty ? lanes.indexOf(lane) : null,
+    who: isParty ? laneTitle(lane) : offer.process === null ? 'the environment' : `process ${offer.process}`,
+    step,
+    messages: sentTexts(messages, names),
+    digest: digestOf(offer.after),
+    isOutside: !offer.isInside,
+    isIdle: sameJson(before, offer.after),
+  }
+}
+
+/** The number alone where both play the same role. */
+function besideOf(names: readonly string[], lane: number, other: number | null): string {
+  const [name = '', near = ''] = [names[lane], other === null ? '' : names[other]]
+  const [, role, number] = /^(.+) (\d+)$/.exec(name) ?? []
+  return role !== undefined && number !== undefined && near.startsWith(`${role} `) ? number : name
+}
+
+/** Calls, and what is sent: `requestVote to 1, 2`. What arrives is in the words of the step. */
+function sentTexts(messages: readonly TraceMessage[], names: readonly string[]): string[] {
+  const calls = messages.flatMap(({ isCall, from, to, text }) =>
+    isCall ? [`${from === null ? '' : `${names[from] ?? ''} `}to ${names[to] ?? ''}${text === '' ? '' : `: ${text}`}`] : [],
+  )
+  const sent = messages.filter(({ isCall, copyOf, ...message }) => !isCall && copyOf === null && message.sent === 1)
+  const alike = [...groupsOf(sent, ({ text }) => text).values()]
+  return [
+    ...calls,
+    ...alike.map((all) => `sends ${kindOf(all[0]?.content ?? null)} to ${all.map(({ from, to }) => besideOf(names, to, from)).join(', ')}`),
+  ]
+}

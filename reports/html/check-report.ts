@@ -1,0 +1,122 @@
+/** The report of a check: the first counterexample, or the witness, where there is one, and what was explored. */
+import { describeBuiltInChecks, nothingChecked } from '../../checker/coverage.ts'
+import type { CheckResult, Program } from '../../checker/index.ts'
+import { foundBy, statesSeen, toldApart } from '../../checker/search/result.ts'
+import { counted, plural } from '../../core/text/quantities.ts'
+import { isolated } from '../../core/text/text.ts'
+import { replay } from '../../traces/document/replay.ts'
+import { strategyNames } from '../../traces/drawing/strategies.ts'
+import type { Fact, NextCommand, ReportDocument, Tone } from './document.ts'
+import { explorationView } from './exploration-view.ts'
+import { modelFacts, traceReport } from './trace-report.ts'
+
+/**
+ * @param command what repeats the check
+ * @param next commands to go on with
+ */
+export function checkReport(result: CheckResult, instance: Program, command: string, next?: readonly NextCommand[]): ReportDocument {
+  const { header, views } = buildReport(result, instance, command, next)
+  return { header: { ...header, warnings: result.warnings }, views }
+}
+
+function buildReport(result: CheckResult, instance: Program, command: string, next?: readonly NextCommand[]): ReportDocument {
+  const [found, ...more] = foundBy(result)
+  const facts = statistics(result)
+  if (found !== undefined) {
+    const replayed = replay(instance.model, { ...found.trace, part: found.part })
+    return traceReport(replayed, {
+      command,
+      ...(next !== undefined && { next }),
+      facts,
+      others: [...new Set(more.map(({ property }) => property))],
+      views: [explorationView(result, instance, replayed)],
+    })
+  }
+  const { model, bugs, constants } = result
+  const { tone, headline, rule, sentence } = outcomeOf(result)
+  return {
+    header: {
+      title: model,
+      tone,
+      sentence,
+      facts: [...modelFacts(bugs, constants), ...facts],
+      command,
+      opening: {
+        what: 'check',
+        bugs,
+        headline,
+        rule: { name: null, text: rule },
+        about: bugs.flatMap((bug) => instance.model.bugs[bug]?.about ?? []),
+        step: 0,
+        next: next ?? [{ what: 'Check it again', command }],
+      },
+    },
+    views: [explorationView(result, instance, null)],
+  }
+}
+
+/** What a check came to that has no trace to show. */
+function outcomeOf(result: CheckResult): {
+  readonly tone: Tone
+  readonly headline: string
+  readonly rule: string
+  readonly sentence: string
+} {
+  const { model, verdict, properties, constants, outside, unchecked, reason } = result
+  const states = statesSeen(result)
+  const name = isolated(model)
+  if (verdict === 'holds') {
+    const apart = toldApart(result)
+    const where = `${outside === 0 ? '' : ' within the boundary'}${apart}`
+    const builtIn = describeBuiltInChecks(result)
+    if (builtIn !== null) {
+      const rule = `${plural(states, 'state')}${where} explored`
+      const tone = builtIn === nothingChecked ? 'unsure' : 'good'
+      return { tone, headline: `holds: ${builtIn}`, rule, sentence: `${name} holds: ${builtIn}; ${rule}` }
+    }
+    const headline = `holds${sizeText(constants)}, in ${states === 1 ? 'its only state' : `all ${counted(states)} states`}${where}`
+    const rule = `${heldText(Object.keys(properties), unchecked)}, in every ${outside === 0 ? 'reachable state' : 'state within the boundary'}${apart}`
+    return { tone: 'good', headline, rule, sentence: `${name} holds: ${rule}` }
+  }
+  const those = Object.entries(properties).filter(([, property]) => property.verdict === verdict)
+  const why =
+    reason ?? those.map(([one, { message }]) => (message === null ? isolated(one) : `${isolated(one)} (${isolated(message)})`)).join(', ')
+  if (verdict === 'violated') {
+    const rule = those.map(([, property]) => isolated(property.sentence)).join('; ')
+    return { tone: 'bad', headline: `violated: ${why}`, rule, sentence: `${name} is violated: ${why}` }
+  }
+  const headline = `no violation in the ${plural(states, 'state')} explored`
+  return { tone: 'unsure', headline, rule: `inconclusive: ${why}`, sentence: `inconclusive, ${headline}: ${why}` }
+}
+
+/** How large the system was: its first constant, where that is a number of things, such as `resourceManagers`. */
+function sizeText(constants: Readonly<Record<string, unknown>>): string {
+  const [[name, value] = ['', null]] = Object.entries(constants)
+  if (typeof value !== 'number' || value < 2 || !/^(?!max|min)[a-zA-Z]+s$/.test(name)) return ''
+  return ` with ${counted(value)} ${name.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`)}`
+}
+
+function heldText(held: readonly string[], unchecked: readonly string[]): string {
+  if (unchecked.length > 0) return `${held.join(', ')} (not checked: ${unchecked.join(', ')})`
+  return held.length === 1 ? 'its property' : `all ${held.length} properties`
+}
+
+function statistics(result: CheckResult): Fact[] {
+  const { strategy, seed, symmetry, unreduced, generated, depth, seconds, statesPerSecond, walks, limit } = result
+  const facts: readonly (readonly [string, string | number | null])[] = [
+    ['strategy', strategyNames[strategy]],
+    ['seed', seed],
+    ['states', statesSeen(result)],
+    ['explored, one of each orbit', symmetry?.orbits ?? null],
+    ['without symmetry', unreduced],
+    ['transitions', generated],
+    ['depth', depth],
+    ['walks', walks],
+    ['limit reached', limit],
+    ['time', seconds < 0.1 ? 'under 0.1 s' : `${seconds.toFixed(1)} s`],
+    ['states per second', Math.round(statesPerSecond)],
+  ]
+  return facts.flatMap(([name, value]) =>
+    value === null ? [] : [{ name, value: typeof value === 'number' ? value.toLocaleString('en') : value }],
+  )
+}

@@ -1,0 +1,222 @@
+/** A history of operations, judged at one level, as the page of a report shows it. */
+
+import { Budget } from '../../core/budget.ts'
+import { shortenedApart } from '../../core/shortened.ts'
+import { visible } from '../../core/text/text.ts'
+import { equal } from '../../core/value.ts'
+import { isResourceLimit } from '../../properties/decision.ts'
+import { type HistoryJudgement, keyOf, type Operation, operationText, type Spec, showValue, type Value } from '../../properties/index.ts'
+import { objectsOf } from '../../properties/linearizability/linearizable.ts'
+import { possibleResults } from '../../properties/linearizability/possible-results.ts'
+import { listed, named, returned } from '../../properties/monitors/wording.ts'
+import { verdictText } from '../../histories/drawing/picture-verdict.ts'
+import type { FileVerdict } from '../../histories/verdicts/verify-file.ts'
+import type { DrawnOperation, HistoryObject, HistoryView, OperationOrder, Tone } from './document.ts'
+import { orderPlaces } from './order-places.ts'
+
+/** Characters of an operation's text: the page shortens it further where its bar is. */
+const textWidth = 1000
+const keyWidth = 300
+const resultWidth = 60
+
+export const tones: Readonly<Record<HistoryJudgement['verdict'], Tone>> = {
+  holds: 'good',
+  violated: 'bad',
+  unknown: 'unsure',
+  inapplicable: 'unsure',
+}
+
+/** @param operationsMax how many operations the view holds at most; around the one that fails, where there are more */
+export function historyView(found: FileVerdict, judgement: HistoryJudgement, operationsMax: number): HistoryView {
+  const parts = objectsOf(found.operations ?? knownOf(judgement))
+  const about = judgement.key === undefined ? null : keyOf(judgement.key)
+  const isAbout = ([first]: readonly Operation[]): boolean => about !== null && first?.key !== undefined && keyOf(first.key) === about
+  const sorted = [...parts.filter(isAbout), ...parts.filter((part) => !isAbout(part))]
+  const objects: HistoryObject[] = []
+  let left = operationsMax
+  for (const part of sorted) {
+    if (left === 0) break
+    const object = objectOf(found, judgement, part, left)
+    left -= object.operations.length
+    objects.push(object)
+  }
+  const [object] = objects
+  const shown = operationsMax - left
+  const total = parts.reduce((sum, { length }) => sum + length, 0)
+  return {
+    kind: 'history',
+    level: judgement.level,
+    tone: tones[judgement.verdict],
+    verdict: verdictText(judgement).text,
+    happened: happenedOf(judgement, found.spec, object?.results ?? null),
+    sentence: sentenceOf(judgement),
+    objects,
+    notes: notesOf(found, judgement, { shown, total, keys: objects.length, keysTotal: parts.length }),
+  }
+}
+
+/** Of a history that was not held, the evidence. */
+function knownOf({ decision }: HistoryJudgement): readonly Operation[] {
+  if (decision.verdict !== 'violated') return []
+  const { core, failing } = decision
+  const known = failing === null || core.some(({ id }) => id === failing.id) ? core : [...core, failing]
+  return [...known].sort((a, b) => a.call - b.call)
+}
+
+function sentenceOf({ decision, objects }: HistoryJudgement): string {
+  switch (decision.verdict) {
+    case 'violated':
+      return visible(decision.sentence)
+    case 'holds':
+      return (
+        decision.note ??
+        (decision.witness === null
+          ? 'nothing that the clients saw contradicts it'
+          : `an order of the operations${objects > 1 ? ' on each key' : ''} explains what the clients saw`)
+      )
+    case 'unknown':
+      return !isResourceLimit(decision.limit) ? decision.reached : `stopped by the limit on ${decision.limit}: ${decision.reached}`
+    case 'inapplicable':
+      return decision.reason
+  }
+}
+
+/** Longer sentences are no headline. */
+const headlineMax = 90
+
+/** `the read by process 3 returned 1, when only 3 was possible`; null: the sentence says it. */
+function happenedOf({ level, decision }: HistoryJudgement, { access }: Spec, results: HistoryObject['results']): string | null {
+  if (level !== 'linearizable' || decision.verdict !== 'violated' || decision.failing === null) return null
+  const { failing, sentence } = decision
+  if (results === null || results.possible.length === 0)
+    return sentence.length <= headlineMax ? null : visible(`no order explains that the ${returned(failing, nothing(access))}`)
+  const { got, possible } = results
+  return visible(`the ${named(failing)} returned ${got}, when only ${listed(possible)} ${possible.length === 1 ? 'was' : 'were'} possible`)
+}
+
+/** What a read of null found: containers are empty then. */
+function nothing(access: Spec['access']): string {
+  return access === null ? 'empty' : 'null'
+}
+
+function objectOf(found: FileVerdict, judgement: HistoryJudgement, operations: readonly Operation[], most: number): HistoryObject {
+  const { decision } = judgement
+  const violated = decision.verdict === 'violated' ? decision : null
+  const ids = new Set(operations.map(({ id }) => id))
+  const failing = violated?.failing != null && ids.has(violated.failing.id) ? violated.failing : null
+  const core = new Set(violated?.core.map(({ id }) => id))
+  const shown = partOf(operations, failing, core, most)
+  const [first] = operations
+  const isOfTime = judgement.level === 'linearizable' && failing !== null
+  return {
+    name: first?.key === undefined ? null : showValue(first.key, keyWidth),
+    operations: shown.map((operation) => operationOf(operation, core)),
+    order: found.operations === null ? null : orderOf(judgement, ids, shown, found.spec, found.reading.initial ?? found.spec.initial),
+    failing: failing?.id ?? null,
+    possible: failing === null ? [] : (violated?.states ?? []),
+    results: isOfTime && found.operations !== null ? resultsOf(found, operations, failing) : null,
+    gap: isOfTime ? gapOf(failing, violated?.core ?? []) : null,
+  }
+}
+
+/** Results that fit into a headline. */
+const resultsMax = 3
+
+function resultsOf({ spec, reading }: FileVerdict, operations: readonly Operation[], failing: Operation): HistoryObject['results'] {
+  const { initial = spec.initial } = reading
+  const possible =
+    failing.output === undefined ? null : possibleResults(operations, failing, spec, initial, new Budget({ seconds: 1 }), resultsMax)
+  // Where nobody has said how the object started, it may have started otherwise.
+  if (possible === null || (reading.initial === undefined && possible.some((value) => equal(value, initial)))) return null
+  const text = (value: Value): string => (value === null ? nothing(spec.access) : showValue(value, Number.POSITIVE_INFINITY))
+  const [got = '', ...others] = shortenedApart([failing.output ?? null, ...possible].map(text), resultWidth)
+  return { got, possible: others }
+}
+
+/** The last of the conflict to return before the failing operation was called; or else the first to be called after it had returned. */
+function gapOf(failing: Operation, core: readonly Operation[]): HistoryObject['gap'] {
+  const before = core.filter((operation) => operation.return < failing.call).sort((a, b) => b.return - a.return)[0]
+  if (before !== undefined) return { before: before.id, after: failing.id }
+  const after = core.filter(({ call }) => call > failing.return).sort((a, b) => a.call - b.call)[0]
+  return after === undefined ? null : { before: failing.id, after: after.id }
+}
+
+/** As many operations: those that matter, and then those nearest to the one that fails. */
+function partOf(
+  operations: readonly Operation[],
+  failing: Operation | null,
+  core: ReadonlySet<number>,
+  most: number,
+): readonly Operation[] {
+  if (operations.length <= most) return operations
+  const at = failing === null ? 0 : operations.findIndex(({ id }) => id === failing.id)
+  const ranked = operations.map(({ id }, i) => ({ i, matters: core.has(id) || id === failing?.id, away: Math.abs(i - at) }))
+  ranked.sort((a, b) => Number(b.matters) - Number(a.matters) || a.away - b.away)
+  return ranked
+    .slice(0, most)
+    .sort((a, b) => a.i - b.i)
+    .map(({ i }) => operations[i] as Operation)
+}
+
+function orderOf(
+  { decision }: HistoryJudgement,
+  ids: ReadonlySet<number>,
+  shown: readonly Operation[],
+  spec: Spec,
+  initial: Value,
+): OperationOrder | null {
+  const order = decision.verdict === 'holds' ? decision.witness : decision.verdict === 'violated' ? decision.longest : undefined
+  const own = order?.filter(({ id }) => ids.has(id)) ?? []
+  if (own.length === 0) return null
+  const shownIds = new Set(shown.map(({ id }) => id))
+  return {
+    isWhole: decision.verdict === 'holds',
+    length: own.length,
+    places: orderPlaces(own, spec, initial).filter(({ id }) => shownIds.has(id)),
+  }
+}
+
+function operationOf(operation: Operation, core: ReadonlySet<number>): DrawnOperation {
+  const { id, process, call, callTime, returnTime } = operation
+  return {
+    id,
+    process: String(process),
+    text: operationText({ ...operation, key: undefined }, textWidth),
+    call,
+    return: Number.isFinite(operation.return) ? operation.return : null,
+    callTime: callTime ?? null,
+    returnTime: returnTime ?? null,
+    isCore: core.has(id),
+  }
+}
+
+interface Counts {
+  readonly shown: number
+  readonly total: number
+  readonly keys: number
+  readonly keysTotal: number
+}
+
+function notesOf({ operations }: FileVerdict, { decision }: HistoryJudgement, { shown, total, keys, keysTotal }: Counts): string[] {
+  const count = (value: number): string => value.toLocaleString('en')
+  const notes: string[] = []
+  if (operations === null)
+    notes.push(
+      shown === 0
+        ? 'The history was streamed, so there is nothing to draw. Use --no-stream to keep its operations.'
+        : 'The history was streamed, so only the operations of the violation are shown. Use --no-stream to keep all of them.',
+    )
+  else if (shown < total)
+    notes.push(
+      `Of ${count(total)} operations ${count(shown)} are in this page${decision.verdict === 'violated' ? ', around the one that fails' : ''}${keys < keysTotal ? `; ${count(keysTotal - keys)} of ${count(keysTotal)} keys are left out` : ''}.`,
+    )
+  if (decision.verdict === 'violated' && decision.isMinimal === false)
+    notes.push('Finding the smallest conflict took too long: bold outlines mark the operations concurrent with the failing one.')
+  if (decision.verdict === 'violated' && decision.since !== undefined)
+    notes.push(
+      `The conflict starts after event ${decision.since.event}, when the possible states were ${decision.since.states.join(', ')}.`,
+    )
+  if (decision.verdict === 'violated' && keysTotal > 1)
+    notes.push(`One of ${count(keysTotal)} keys fails; no order is shown for the others.`)
+  return notes
+}

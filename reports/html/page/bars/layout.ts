@@ -1,0 +1,219 @@
+/**
+ * Where the bars of operations stand: a row for each process, and on a time axis that is warped: calls and returns are in their order,
+ * and as far apart as labels and points need. Distances say nothing; only the order does. The terminal's pictures do the same in columns.
+ */
+import { type Placed, placedInTime, type RankedEvent, type Track } from '../../../../core/tracks.ts'
+import type { HistoryObject, OrderPlace } from '../../document.ts'
+import { textPixels } from './text.ts'
+
+export interface BarItem {
+  readonly id: number
+  readonly process: string
+  readonly label: string
+  /** Positions in the history; null: it never returned. A call at the position of a return comes before it. */
+  readonly call: number
+  readonly return: number | null
+  /** Nanoseconds, where the history has them. */
+  readonly callTime: number | null
+  readonly returnTime: number | null
+}
+
+export interface PlacedBar {
+  readonly item: BarItem
+  readonly row: number
+  /** Where it begins and ends, in pixels; one that never returned goes on to the end of the picture. */
+  readonly from: number
+  readonly to: number
+}
+
+/** Where an operation of an order takes effect. */
+export interface BarPoint {
+  readonly id: number
+  /** In the order, from 1. */
+  readonly position: number
+  readonly x: number
+  readonly row: number
+}
+
+/** While the specification is in a state, as the order has it. */
+export interface StateSpan {
+  readonly from: number
+  readonly to: number
+  readonly text: string
+}
+
+export interface Tick {
+  readonly x: number
+  /** Nanoseconds. */
+  readonly time: number
+}
+
+export interface BarLayout {
+  /** The process of each row; those whose own operations overlap have several. */
+  readonly rows: readonly string[]
+  /** In the order of calls. */
+  readonly bars: readonly PlacedBar[]
+  readonly points: readonly BarPoint[]
+  /** Whether every point is inside its bar, and each comes after the one before: the order is that of some moments in time. */
+  readonly isInTime: boolean
+  /** From left to right; none where the order is not in time. */
+  readonly states: readonly StateSpan[]
+  readonly ticks: readonly Tick[]
+  readonly width: number
+}
+
+/** Pixels of a bar beside its label. */
+export const labelRoom = 18
+const left = 8
+const eventGap = 7
+const barGap = 6
+/** Time that is a reason is seen as such. */
+const gapRoom = 30
+/** An open end is seen as one. */
+const openRoom = 26
+const tickGap = 110
+
+/** What bars are drawn with: the order that explains them, the one that it cannot explain, and the time between two of them. */
+export type BarEvidence = Pick<HistoryObject, 'order' | 'failing' | 'gap'>
+
+export const noEvidence: BarEvidence = { order: null, failing: null, gap: null }
+
+/** Pixels of a point with its place in the order. */
+export function pointWidth(position: number): number {
+  return 11 + 6.5 * String(position).length
+}
+
+export function layOutBars(items: readonly BarItem[], { order, failing, gap }: BarEvidence): BarLayout {
+  const places = order?.places ?? []
+  const { placed, events } = placedInTime(items)
+  const slots = slotsOf(places, placed)
+  const pointGap = pointWidth(places.at(-1)?.position ?? 0) + 3
+  const x = positionsOf(events, slots, pointGap, gap?.before ?? null)
+  const end =
+    Math.max(left, ...placed.map((one) => (x[one.call] ?? 0) + roomOf(one.item))) + pointGap * (countOf(slots, events.length - 1) + 1)
+  const width = Math.max(end, (x.at(-1) ?? 0) + pointGap * (countOf(slots, events.length - 1) + 2))
+  const rowOf = rowsOf(placed)
+  const bars = placed.map(
+    (one): PlacedBar => ({
+      item: one.item,
+      row: rowOf.get(one.track) ?? 0,
+      from: x[one.call] ?? 0,
+      to: x[one.return] ?? width,
+    }),
+  )
+  const rows: string[] = []
+  for (const [{ process }, row] of rowOf) rows[row] = String(process)
+  const { points, isInTime } = pointsOf(places, bars, slots, x, width)
+  const until = bars.find(({ item }) => item.id === failing)?.to ?? width
+  return { rows, bars, points, isInTime, states: isInTime ? statesOf(places, points, until) : [], ticks: ticksOf(events, x), width }
+}
+
+/** The room of an item, at least. */
+function roomOf({ label, return: end }: BarItem): number {
+  return textPixels(label) + labelRoom + (end === null ? openRoom : 0)
+}
+
+interface Slots {
+  /** Of each operation of the order: the event after which it takes effect; null: the order is not one of time. */
+  readonly of: readonly number[] | null
+  /** How many take effect between an event and the next. */
+  readonly counts: ReadonlyMap<number, number>
+}
+
+/** The earliest moments that an order allows: each operation after its call and after the one before. */
+function slotsOf(order: readonly OrderPlace[], placed: readonly Placed<BarItem>[]): Slots {
+  const byId = new Map(placed.map((one) => [one.item.id, one]))
+  const of: number[] = []
+  const counts = new Map<number, number>()
+  let slot = 0
+  for (const { id } of order) {
+    const one = byId.get(id)
+    if (one === undefined) return { of: null, counts: new Map() }
+    slot = Math.max(slot, one.call)
+    if (one.return <= slot) return { of: null, counts: new Map() }
+    of.push(slot)
+    counts.set(slot, (counts.get(slot) ?? 0) + 1)
+  }
+  return { of, counts }
+}
+
+function countOf({ counts }: Slots, slot: number): number {
+  return counts.get(slot) ?? 0
+}
+
+/** The leftmost places of events that leave room for every bar and every point. */
+function positionsOf(events: readonly RankedEvent<BarItem>[], slots: Slots, pointGap: number, beforeGap: number | null): number[] {
+  const x: number[] = []
+  const freeAt = new Map<Track, number>()
+  let next = left
+  for (const [rank, { of, isCall }] of events.entries()) {
+    const at = Math.max(next, isCall ? (freeAt.get(of.track) ?? 0) : (x[of.call] ?? 0) + roomOf(of.item))
+    x.push(at)
+    const points = countOf(slots, rank)
+    next = at + (points === 0 ? eventGap : pointGap * (points + 1)) + (!isCall && of.item.id === beforeGap ? gapRoom : 0)
+    if (!isCall) freeAt.set(of.track, at + barGap)
+  }
+  return x
+}
+
+function rowsOf(placed: readonly Placed<BarItem>[]): Map<Track, number> {
+  const tracks = [...new Set(placed.map(({ track }) => track))].sort((a, b) => a.position - b.position)
+  return new Map(tracks.map((track, row) => [track, row]))
+}
+
+function pointsOf(
+  order: readonly OrderPlace[],
+  bars: readonly PlacedBar[],
+  { of, counts }: Slots,
+  x: readonly number[],
+  width: number,
+): { readonly points: readonly BarPoint[]; readonly isInTime: boolean } {
+  const byId = new Map(bars.map((bar) => [bar.item.id, bar]))
+  const known = order.flatMap(({ id, position }) => {
+    const bar = byId.get(id)
+    return bar === undefined ? [] : [{ ...bar, position }]
+  })
+  if (of === null)
+    return {
+      points: known.map(({ item, position, row, from, to }) => ({ id: item.id, position, x: Math.min((from + to) / 2, from + 60), row })),
+      isInTime: false,
+    }
+  let before = 0
+  const points = known.map(({ item, position, row }, i): BarPoint => {
+    const slot = of[i] ?? 0
+    before = of[i - 1] === slot ? before + 1 : 1
+    const from = x[slot] ?? left
+    const count = counts.get(slot) ?? 1
+    return { id: item.id, position, x: from + (((x[slot + 1] ?? width) - from) * before) / (count + 1), row }
+  })
+  return { points, isInTime: true }
+}
+
+/** Nothing is told between operations that others come between in the order, nor after what cannot be explained. */
+function statesOf(places: readonly OrderPlace[], points: readonly BarPoint[], until: number): StateSpan[] {
+  const spans: { from: number; to: number; text: string }[] = []
+  const add = (from: number, to: number, text: string | null): void => {
+    const last = spans.at(-1)
+    if (text === null || to <= from) return
+    if (last?.text === text && last.to === from) last.to = to
+    else spans.push({ from, to, text })
+  }
+  for (const [i, { position, before, after }] of places.entries()) {
+    const at = points[i]?.x ?? 0
+    const next = places[i + 1]
+    if (position === 1) add(left, at, before)
+    if (next === undefined || next.position === position + 1)
+      add(at, next === undefined ? Math.max(at, until) : (points[i + 1]?.x ?? at), after)
+  }
+  return spans
+}
+
+function ticksOf(events: readonly RankedEvent<BarItem>[], x: readonly number[]): Tick[] {
+  const ticks: Tick[] = []
+  for (const [rank, { of, isCall }] of events.entries()) {
+    const time = isCall ? of.item.callTime : of.item.returnTime
+    const at = x[rank] ?? 0
+    if (time !== null && (ticks.length === 0 || at - (ticks.at(-1)?.x ?? 0) >= tickGap)) ticks.push({ x: at, time })
+  }
+  return ticks
+}

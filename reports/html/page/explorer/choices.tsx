@@ -1,0 +1,152 @@
+/** The next steps: what can happen here and what it would change, and what cannot and why. */
+import type { JSX } from 'preact'
+import type { Phrase } from '../../../../traces/drawing/phrases.ts'
+import type { ChoicesAnswer, Possible, Refused } from '../../../explorer/api.ts'
+import { Change } from '../trace/changes.tsx'
+import { byGuard, byProcess, type GuardGroup } from './groups.ts'
+
+interface Properties {
+  readonly answer: ChoicesAnswer
+  readonly isStale: boolean
+  readonly seen: ReadonlySet<string>
+  readonly onChoose: (choice: number) => void
+}
+
+export function Choices({ answer, isStale, seen, onChoose }: Properties): JSX.Element {
+  const { possible, refused, refusedMore } = answer
+  const keys = new Map(keyed(possible).map(({ choice }, i) => [choice, i + 1]))
+  return (
+    <section aria-label="next steps" aria-busy={isStale} class="choices">
+      <h2>
+        Next steps <span class="faint">{possible.length === 0 ? 'none is possible here' : `${possible.length} possible`}</span>
+      </h2>
+      {byProcess(possible).map(({ process, members }) => (
+        <section key={process} aria-label={`by ${nameOf(members)}`}>
+          <h3>
+            <bdi>{nameOf(members)}</bdi>
+          </h3>
+          <ul>
+            {members.map((one) => (
+              <Choice key={one.choice} one={one} number={keys.get(one.choice) ?? null} isSeen={seen.has(one.digest)} onChoose={onChoose} />
+            ))}
+          </ul>
+        </section>
+      ))}
+      {refused.length > 0 && (
+        <details>
+          <summary>
+            {refused.length + refusedMore} not possible here, and why{refusedMore > 0 && ` (the first ${refused.length})`}
+          </summary>
+          {byGuard(refused).map((group, i) => (
+            <Guard key={`${i} ${group.action}`} group={group} />
+          ))}
+        </details>
+      )}
+    </section>
+  )
+}
+
+/** Of those who take these steps, which is one. */
+function nameOf([first]: readonly Possible[]): string {
+  return first?.who ?? ''
+}
+
+/** The steps that keys 1 to 9 take, as they are listed. */
+export function keyed(possible: readonly Possible[]): readonly Possible[] {
+  return byProcess(possible)
+    .flatMap(({ members }) => members)
+    .filter(({ isOutside }) => !isOutside)
+    .slice(0, 9)
+}
+
+interface ChoiceProperties {
+  readonly one: Possible
+  /** The key that takes it. */
+  readonly number: number | null
+  readonly isSeen: boolean
+  readonly onChoose: (choice: number) => void
+}
+
+function Choice({ one: { choice, step, messages, isOutside, isIdle }, number, isSeen, onChoose }: ChoiceProperties): JSX.Element {
+  const remarks = [isOutside && "outside of the model's boundary", isIdle && 'changes nothing', isSeen && !isIdle && 'seen'].filter(Boolean)
+  return (
+    <li>
+      <button type="button" class="choice" disabled={isOutside} onClick={() => onChoose(choice)}>
+        {number !== null && <kbd>{number}</kbd>} <bdi>{didText(step.words)}</bdi>
+      </button>{' '}
+      <span class="faint">{remarks.join(', ')}</span>
+      <ul class="effects" title={step.text}>
+        {step.brief.map((change, i) => (
+          <li key={`${i} ${change.path}`}>
+            <Change change={change} />
+          </li>
+        ))}
+        {messages.map((message, i) => (
+          <li key={`${i} ${message}`}>
+            <code>
+              <bdi>{message}</bdi>
+            </code>
+          </li>
+        ))}
+      </ul>
+    </li>
+  )
+}
+
+/** Who takes the step is the heading above. */
+function didText(words: readonly Phrase[]): string {
+  const text = words.flatMap(({ text: one, is }) => (is === 'who' ? [] : [one])).join('')
+  return text.replace(/^:? /, '')
+}
+
+const reasons: Readonly<Record<Refused['by'], string>> = {
+  when: 'its guard is false',
+  over: 'no arguments are available',
+  then: 'its effect has nothing to choose from',
+}
+
+function Guard({ group: { action, by, source, also, instances } }: { readonly group: GuardGroup }): JSX.Element {
+  return (
+    <section class="guard">
+      <h3>
+        <bdi>{action}</bdi> <span class="faint">{reasons[by]}</span>
+      </h3>
+      {source !== null && (
+        <pre>
+          <code>
+            {by}: {source}
+          </code>
+        </pre>
+      )}
+      {also !== '' && (
+        <p class="faint">
+          The network {source === null ? 'asks' : 'also asks'} for {also}.
+        </p>
+      )}
+      {source === null && also === '' && by !== 'then' && (
+        <p class="faint">The text of its guard cannot be shown: it was made by other code.</p>
+      )}
+      <ul class="effects">
+        {instances.map((one) => (
+          <Instance key={one.text} one={one} />
+        ))}
+      </ul>
+    </section>
+  )
+}
+
+function Instance({ one: { text, slots } }: { readonly one: Refused }): JSX.Element {
+  return (
+    <li>
+      <code>
+        <bdi>{text}</bdi>
+      </code>
+      {slots.length === 0 ? ' looked at no slot' : ' looked at '}
+      {slots.map(({ name, value }) => (
+        <code key={name} class="looked">
+          <bdi>{name}</bdi>: <bdi>{value}</bdi>
+        </code>
+      ))}
+    </li>
+  )
+}

@@ -1,0 +1,249 @@
+/**
+ * The space-time diagram: a lane for everyone who takes part, time downwards, an arrow from where a message is sent to where it arrives (Lamport, Time,
+ * Clocks and the Ordering of Events, CACM 1978, figure 1). A lane is broad while it is something else than at first, such as a leader.
+ */
+import type { JSX } from 'preact'
+import { useId } from 'preact/hooks'
+import { pushTo } from '../../../../core/groups.ts'
+import { laneTitle } from '../../../../traces/drawing/lane-state.ts'
+import type { Lane, TraceMessage } from '../../document.ts'
+import { Arrow } from './arrow.tsx'
+import { type LaneWord, RowPicture } from './row-picture.tsx'
+import { type Row, rowIndex } from './rows.ts'
+import { endHeight, endTexts, heightOf, laneX, letterWidth, type Pictured, type Scale, top, wordWidth } from './scale.ts'
+
+export const headHeight: number = top - 6
+/** Of a letter that is set bold. */
+const boldWidth = 7.9
+
+interface Properties {
+  readonly view: Pictured
+  readonly rows: readonly Row[]
+  readonly scale: Scale
+  /** The state that is looked at. */
+  readonly step: number
+  readonly compared: number | null
+  /** Which rows are drawn; what is outside is as high all the same, unless the picture is cut. */
+  readonly from: number
+  readonly to: number
+  readonly isCut?: boolean
+  readonly onStep?: (step: number) => void
+  readonly onOpen?: (first: number) => void
+}
+
+/** The names of the lanes, which stay in sight while the diagram is scrolled. */
+export function DiagramHead({ lanes, scale }: { readonly lanes: readonly Lane[]; readonly scale: Scale }): JSX.Element {
+  const { width } = scale
+  return (
+    <svg class="diagram head" width={width} height={headHeight} viewBox={`0 0 ${width} ${headHeight}`} aria-hidden="true">
+      <LaneNames lanes={lanes} scale={scale} />
+    </svg>
+  )
+}
+
+function LaneNames({ lanes, scale }: { readonly lanes: readonly Lane[]; readonly scale: Scale }): JSX.Element {
+  const nameMax = Math.floor(scale.gap / letterWidth)
+  return (
+    <>
+      {lanes.map((one, lane) => {
+        const { name, short, kind } = one
+        const whole = laneTitle(one)
+        return (
+          <text key={`${kind} ${name}`} class="lane-name" x={laneX(lane, scale)} y="19" text-anchor="middle">
+            {whole.length > nameMax ? cut(short, nameMax) : whole}
+            <title>{whole}</title>
+          </text>
+        )
+      })}
+      <text class="heading" x={scale.textX} y="19">
+        {cut('what happened, and what it changed', Math.floor((scale.width - scale.textX) / letterWidth))}
+      </text>
+    </>
+  )
+}
+
+function cut(text: string, max: number): string {
+  return text.length > max ? `${text.slice(0, max - 1)}…` : text
+}
+
+export function Diagram(properties: Properties): JSX.Element {
+  const { view, rows, scale, step, compared, from, to, isCut = false, onStep, onOpen } = properties
+  const { width, rowHeight, textX } = scale
+  const bottom = top + rows.length * rowHeight
+  const height = top + heightOf(view, rows, scale)
+  const y0 = isCut ? top + from * rowHeight : 0
+  const drawn = isCut ? heightOf(view, rows, scale, from, to) : height
+  // What is referred to by its id must be in the same picture: another one may not be displayed.
+  const id = useId()
+  const index = rowIndex(rows)
+  const y = (at: number): number => top + (index[at] ?? 0) * rowHeight + rowHeight / 2
+  const near = (first: number, last: number): boolean => (index[last] ?? rows.length) >= from && (index[first] ?? 0) <= to
+  // What lanes become, by the step in which they do.
+  const changed = new Map<number, LaneWord[]>()
+  for (const [lane, runs] of view.words.entries()) for (const run of runs) pushTo(changed, run.from, { lane, ...run })
+  const shifts = callShifts(view.messages, rowHeight)
+  const reach = (lane: number, at: number): number => {
+    const word = scale.hasWords && at > 0 ? changed.get(at)?.find((one) => one.lane === lane)?.word : undefined
+    return word === undefined ? 6 : wordWidth(word) / 2 + 1
+  }
+  const violated = new Set(view.properties.flatMap(({ first, kind }) => (kind === 'sometimes' ? [] : [first])))
+  const selected = top + (index[step] ?? 0) * rowHeight
+  return (
+    <svg
+      class="diagram"
+      width={width}
+      height={drawn}
+      viewBox={`0 ${y0} ${width} ${drawn}`}
+      role="img"
+      aria-label={`${view.steps.length} steps`}
+    >
+      <defs>
+        <marker
+          id={`${id}-head`}
+          viewBox="0 0 8 8"
+          refX="7"
+          refY="4"
+          markerUnits="userSpaceOnUse"
+          markerWidth="10"
+          markerHeight="10"
+          orient="auto-start-reverse"
+        >
+          <path d="M0,0 L8,4 L0,8 z" />
+        </marker>
+        <pattern id={`${id}-hatch`} width="6" height="6" patternUnits="userSpaceOnUse" patternTransform="rotate(45)">
+          <rect width="6" height="6" class="cut-ground" />
+          <line x1="0" y1="0" x2="0" y2="6" class="cut-line" />
+        </pattern>
+      </defs>
+      <rect class="selected" x="0" y={selected} width={width} height={rowHeight} />
+      <rect class="selected-edge" x="0" y={selected} width="3" height={rowHeight} />
+      {compared !== null && <rect class="compared" x="0" y={top + (index[compared] ?? 0) * rowHeight} width={width} height={rowHeight} />}
+      <Partitions view={view} scale={scale} y={y} end={bottom} hatch={`url(#${id}-hatch)`} />
+      {view.lanes.map(({ name, kind }, lane) => (
+        <line key={`${kind} ${name}`} class={`lane ${kind}`} x1={laneX(lane, scale)} x2={laneX(lane, scale)} y1={top - 6} y2={bottom} />
+      ))}
+      <Bands view={view} scale={scale} y={y} end={bottom} near={near} />
+      {view.messages.flatMap((message) =>
+        !near(message.sent, message.ended ?? message.sent)
+          ? []
+          : [
+              <Arrow
+                key={message.name}
+                message={message}
+                scale={scale}
+                y={(at) => y(at) + (shifts.get(message.name) ?? 0)}
+                reach={reach}
+                isOwn={view.steps[message.sent - 1]?.lane === message.from}
+                step={step}
+                head={`url(#${id}-head)`}
+              />,
+            ],
+      )}
+      {rows.slice(from, to + 1).map((row, i) => (
+        <RowPicture
+          key={rowKey(row)}
+          changed={scale.hasWords && row.kind === 'step' ? (changed.get(row.step) ?? []) : []}
+          row={row}
+          at={from + i}
+          view={view}
+          scale={scale}
+          violated={violated}
+          onStep={onStep}
+          onOpen={onOpen}
+        />
+      ))}
+      {view.loop !== null && view.loop < view.steps.length && (
+        <g class="lasso">
+          <path
+            d={`M30,${y(view.steps.length)} C4,${y(view.steps.length)} 4,${y(view.loop)} 30,${y(view.loop)}`}
+            marker-end={`url(#${id}-head)`}
+          />
+        </g>
+      )}
+      {endTexts(view).map(({ is, text }, i) => {
+        // What is too long begins at the edge.
+        const x = text.length * boldWidth > width - textX ? 8 : textX
+        return (
+          <text key={is} class={is} x={x} y={bottom + i * endHeight + 18}>
+            {cut(text, Math.floor((width - x) / boldWidth))}
+            <title>{text}</title>
+          </text>
+        )
+      })}
+    </svg>
+  )
+}
+
+/** How much lower than the first one the other calls of a step are drawn, so that they do not cover each other. */
+function callShifts(messages: readonly TraceMessage[], rowHeight: number): ReadonlyMap<string, number> {
+  const counts = new Map<number, number>()
+  const shifts = new Map<string, number>()
+  for (const { name, isCall, sent } of messages) {
+    if (!isCall) continue
+    const before = counts.get(sent) ?? 0
+    counts.set(sent, before + 1)
+    shifts.set(name, Math.min(before * 7, rowHeight / 2))
+  }
+  return shifts
+}
+
+function rowKey(row: Row): string {
+  return row.kind === 'start' ? '0' : row.kind === 'step' ? String(row.step) : `${row.first}-${row.last}`
+}
+
+interface PlacedProperties {
+  readonly view: Pictured
+  readonly scale: Scale
+  readonly y: (step: number) => number
+  /** Where lanes end. */
+  readonly end: number
+}
+
+/** While a lane is what it was not at first. */
+function Bands({ view, scale, y, end, near }: PlacedProperties & { readonly near: (first: number, last: number) => boolean }): JSX.Element {
+  return (
+    <>
+      {view.words.flatMap((runs, lane) =>
+        runs.flatMap(({ word, from, to, rank }) =>
+          rank === 0 || !near(from, to + 1)
+            ? []
+            : [
+                <line
+                  key={`${lane} ${from}`}
+                  class={`band rank${Math.min(rank, 2)}`}
+                  x1={laneX(lane, scale)}
+                  x2={laneX(lane, scale)}
+                  y1={y(from)}
+                  y2={to >= view.steps.length ? end : y(to + 1)}
+                >
+                  <title>{word}</title>
+                </line>,
+              ],
+        ),
+      )}
+    </>
+  )
+}
+
+function Partitions({ view, scale, y, end, hatch }: PlacedProperties & { readonly hatch: string }): JSX.Element {
+  const { gap } = scale
+  return (
+    <>
+      {view.partitions.flatMap(({ lanes, from, to }) =>
+        lanes.map((lane) => (
+          <rect
+            key={`${from} ${lane}`}
+            class="cut"
+            fill={hatch}
+            x={laneX(lane, scale) - gap / 2 + 6}
+            width={gap - 12}
+            y={y(from)}
+            height={(to === null ? end : y(to)) - y(from)}
+          >
+            <title>partitioned</title>
+          </rect>
+        )),
+      )}
+    </>
+  )
+}

@@ -1,0 +1,53 @@
+import fc from 'fast-check'
+import { describe, expect, it } from 'vitest'
+import type { Phrase } from '../../../../traces/drawing/phrases.ts'
+import { fittedChanges, fittedWords } from './fitted.ts'
+
+const words: readonly Phrase[] = [
+  { text: 'server 2', is: 'who' },
+  { text: ' receives ', is: 'plain' },
+  { text: 'requestVoteResult', is: 'message' },
+  { text: ' (vote granted)', is: 'aside' },
+  { text: ' from 1', is: 'plain' },
+]
+const shown = (letters: number, lines: number): readonly string[] =>
+  fittedWords(words, letters, lines).map((line) => line.map(({ text }) => text).join(''))
+
+describe('the words of a step', () => {
+  it('lose what may be left out before anything is cut', () => {
+    expect(shown(60, 1)).toEqual(['server 2 receives requestVoteResult (vote granted) from 1'])
+    expect(shown(50, 1)).toEqual(['server 2 receives requestVoteResult from 1'])
+    expect(shown(20, 1)).toEqual(['server 2 receives …'])
+    expect(shown(20, 2).map((line) => line.trim())).toEqual(['server 2 receives', 'requestVoteResult …'])
+  })
+
+  it('never take more room than there is, but for the sign that something is missing', () => {
+    fc.assert(
+      fc.property(fc.array(fc.string()), fc.integer({ min: 5, max: 60 }), fc.integer({ min: 1, max: 3 }), (texts, letters, most) => {
+        const lines = fittedWords(
+          texts.map((text) => ({ text, is: 'plain' })),
+          letters,
+          most,
+        )
+        expect(lines.length).toBeLessThanOrEqual(most)
+        for (const line of lines)
+          expect(
+            line
+              .map(({ text }) => text)
+              .join('')
+              .trimEnd().length,
+          ).toBeLessThanOrEqual(letters + 1)
+      }),
+      { seed: 2026 },
+    )
+  })
+})
+
+describe('the changes of a step', () => {
+  it('are the first that fit, with the number of the others', () => {
+    const changes = ['role', 'term', 'votedFor'].map((path) => ({ path, before: '0', after: '1' }))
+    expect(fittedChanges(changes, 60)).toEqual({ shown: changes, more: 0 })
+    expect(fittedChanges(changes, 25)).toEqual({ shown: changes.slice(0, 1), more: 2 })
+    expect(fittedChanges([{ path: 'log', before: null, after: 'x'.repeat(90) }], 20).shown[0]?.after).toHaveLength(34)
+  })
+})

@@ -1,0 +1,48 @@
+/** Words and changes of a step as far as there is room for them: all of it is a click away. */
+import { clip, textWidth } from '../../../../core/text/characters.ts'
+import type { ChangeText, Phrase } from '../../../../traces/drawing/phrases.ts'
+
+/** Lines of so many letters. What may be left out is, before anything is cut. */
+export function fittedWords(words: readonly Phrase[], letters: number, linesMax: number): readonly (readonly Phrase[])[] {
+  const width = (phrases: readonly Phrase[]): number => phrases.reduce((sum, { text }) => sum + textWidth(text), 0)
+  const kept = width(words) <= letters ? words : words.filter(({ is }) => is !== 'aside')
+  const lines: Phrase[][] = [[]]
+  let used = 0
+  for (const { text, is } of kept)
+    for (const word of text.split(/(?<= )/)) {
+      if (used + textWidth(word.trimEnd()) > letters && used > 0) {
+        if (lines.length === linesMax) {
+          lines.at(-1)?.push({ text: '…', is: 'plain' })
+          return lines
+        }
+        lines.push([])
+        used = 0
+      }
+      const piece = clip(used === 0 ? word.trimStart() : word, letters)
+      const last = lines.at(-1)?.at(-1)
+      if (last?.is === is) lines.at(-1)?.splice(-1, 1, { text: last.text + piece, is })
+      else lines.at(-1)?.push({ text: piece, is })
+      used += textWidth(piece)
+    }
+  return lines
+}
+
+/** Of a value that stands in a line with others. */
+const valueMax = 34
+
+/** The first changes, and how many there are besides. */
+export function fittedChanges(
+  changes: readonly ChangeText[],
+  letters: number,
+): { readonly shown: readonly ChangeText[]; readonly more: number } {
+  const shown: ChangeText[] = []
+  let used = 0
+  for (const { path, before, after } of changes) {
+    const change = { path: clip(path, valueMax), before: before && clip(before, valueMax), after: after && clip(after, valueMax) }
+    used += textWidth(`${change.path} ${change.before ?? ''} → ${change.after ?? ''}  `)
+    // Room to say that there are more.
+    if (used > letters - (shown.length + 1 === changes.length ? 0 : 7) && shown.length > 0) break
+    shown.push(change)
+  }
+  return { shown, more: changes.length - shown.length }
+}

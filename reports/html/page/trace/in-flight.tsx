@@ -1,0 +1,38 @@
+/** Messages that were sent and have neither arrived nor been lost, at a step. */
+import type { JSX } from 'preact'
+import { kindOf } from '../../../../traces/drawing/literal.ts'
+import type { TraceView } from '../../document.ts'
+
+/** So many are listed. */
+const listedMax = 12
+
+export function InFlight({
+  view: { messages, lanes },
+  step,
+}: {
+  readonly view: Pick<TraceView, 'messages' | 'lanes'>
+  readonly step: number
+}): JSX.Element | null {
+  const waiting = messages.filter(({ isCall, sent, ended }) => !isCall && sent <= step && (ended === null || ended > step))
+  if (waiting.length === 0) return null
+  const nameOf = (lane: number | null): string => (lane === null ? '' : (lanes[lane]?.name ?? ''))
+  return (
+    <section class="in-flight" aria-labelledby="in-flight">
+      <h2 id="in-flight">
+        In flight <span class="faint">{waiting.length === 1 ? '1 message' : `${waiting.length} messages`}</span>
+      </h2>
+      <ul>
+        {waiting.slice(0, listedMax).map(({ name, content, from, to, sent }) => (
+          <li key={name}>
+            <bdi class="message-name">{kindOf(content)}</bdi>{' '}
+            <span>
+              <bdi>{nameOf(from)}</bdi> → <bdi>{nameOf(to)}</bdi>
+            </span>{' '}
+            <span class="faint">{sent === 0 ? 'from the start' : `since step ${sent}`}</span>
+          </li>
+        ))}
+        {waiting.length > listedMax && <li class="faint">and {waiting.length - listedMax} more</li>}
+      </ul>
+    </section>
+  )
+}

@@ -1,0 +1,149 @@
+/** The state with a column for each lane: what is wrong in a distributed system is seen across its nodes. */
+import type { JSX } from 'preact'
+import type { Json } from '../../../../core/json.ts'
+import { fieldValue, isSameField, type LaneField, type LaneTable, laneTables, laneTitle, sameValue } from '../../../../traces/drawing/lane-state.ts'
+import { literal, wordOf } from '../../../../traces/drawing/literal.ts'
+import type { Lane } from '../../document.ts'
+import { Folded } from '../folded.tsx'
+import type { StateRecord } from './states.ts'
+
+interface Properties {
+  readonly lanes: readonly Lane[]
+  readonly initial: StateRecord
+  readonly before: StateRecord
+  readonly after: StateRecord
+}
+
+export function LaneTables({ lanes, initial, before, after }: Properties): JSX.Element {
+  const tables = laneTables(lanes, [initial, before, after])
+  const owned = new Set(lanes.flatMap(({ slots }) => slots))
+  // What a network holds are messages, which the diagram shows.
+  const others = Object.keys(after).filter((slot) => !owned.has(slot) && !slot.includes('.'))
+  const isStill = (slot: string): boolean => sameValue(after[slot], initial[slot]) && sameValue(after[slot], before[slot])
+  const isStillField = (field: LaneField): boolean => isSameField(field, after, initial) && isSameField(field, after, before)
+  const draw = (fieldsOf: (table: LaneTable) => readonly LaneField[], slots: readonly string[]): JSX.Element => (
+    <>
+      {tables.map((table) => (
+        <Table key={table.lanes.join()} lanes={lanes} table={{ ...table, fields: fieldsOf(table) }} before={before} after={after} />
+      ))}
+      <SlotList slots={slots} before={before} after={after} />
+    </>
+  )
+  const still = others.filter(isStill)
+  const count = tables.reduce((sum, { fields }) => sum + fields.filter(isStillField).length, still.length)
+  return (
+    <>
+      {draw(
+        ({ fields }) => fields.filter((field) => !isStillField(field)),
+        others.filter((slot) => !isStill(slot)),
+      )}
+      {count > 0 && (
+        <Folded summary={`${count} more, as in the beginning`}>{draw(({ fields }) => fields.filter(isStillField), still)}</Folded>
+      )}
+    </>
+  )
+}
+
+function Table({
+  table: { lanes: columns, fields },
+  lanes,
+  before,
+  after,
+}: Omit<Properties, 'initial'> & { readonly table: LaneTable }): JSX.Element | null {
+  if (fields.length === 0) return null
+  return (
+    <div class="lane-table">
+      <table>
+        <thead>
+          <tr>
+            <td />
+            {columns.map((lane) => (
+              <th key={lane} scope="col">
+                <bdi>{lanes[lane] && laneTitle(lanes[lane])}</bdi>
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {fields.map((field) => (
+            <tr key={field.name}>
+              <th scope="row">
+                <bdi>{field.name}</bdi>
+              </th>
+              {columns.map((lane, column) => (
+                <Cell key={lane} before={fieldValue(before, field, column)} after={fieldValue(after, field, column)} />
+              ))}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
+  )
+}
+
+function Cell({ before, after }: { readonly before: Json | undefined; readonly after: Json | undefined }): JSX.Element {
+  return (
+    <td class={sameValue(before, after) ? undefined : 'changed'}>
+      <Value before={before} after={after} />
+    </td>
+  )
+}
+
+function SlotList({
+  slots,
+  before,
+  after,
+}: Pick<Properties, 'before' | 'after'> & { readonly slots: readonly string[] }): JSX.Element | null {
+  if (slots.length === 0) return null
+  return (
+    <ul class="slots">
+      {slots.map((slot) => (
+        <li key={slot}>
+          <bdi class="faint">{slot}</bdi>{' '}
+          <span class={sameValue(before[slot], after[slot]) ? undefined : 'changed'}>
+            <Value before={before[slot]} after={after[slot]} />
+          </span>
+        </li>
+      ))}
+    </ul>
+  )
+}
+
+/** What was is said where it is short. */
+const beforeMax = 24
+
+function Value({ before, after }: { readonly before: Json | undefined; readonly after: Json | undefined }): JSX.Element {
+  const was = shortText(before)
+  return (
+    <>
+      {!sameValue(before, after) && was.length <= beforeMax && was !== shortText(after) && (
+        <>
+          <del>{was}</del>{' '}
+        </>
+      )}
+      {linesOf(after).map((line, i) => (
+        <bdi key={i} class="line">
+          {line}
+        </bdi>
+      ))}
+    </>
+  )
+}
+
+function shortText(value: Json | undefined): string {
+  return value === undefined ? '—' : (wordOf(value) ?? literal(value))
+}
+
+const [linesMax, lineMax] = [3, 90]
+
+/** A list of records, such as a log, has a line for each. */
+function linesOf(value: Json | undefined): readonly string[] {
+  const isList = Array.isArray(value) && value.length > 1 && value.every((one) => typeof one === 'object' && one !== null)
+  if (!isList) return [cut(shortText(value))]
+  const lines = (value as readonly Json[]).map((one) => cut(literal(one)))
+  return lines.length <= linesMax + 1 ? lines : [`… ${lines.length - linesMax} before`, ...lines.slice(-linesMax)]
+}
+
+function cut(text: string): string {
+  return text.length > lineMax ? `${text.slice(0, lineMax - 1)}…` : text
+}

@@ -1,0 +1,36 @@
+/** A replay on a real system as the page of a report shows it. */
+import { counted } from '../../core/text/quantities.ts'
+import { visible } from '../../core/text/text.ts'
+import type { RecordedRun } from '../../traces/document/recorded-run.ts'
+import type { Opening, ReplayView, ReportHeader } from './document.ts'
+
+export function replayView({ target, verdict, reason, rows }: RecordedRun): ReplayView {
+  const differing = rows.findIndex(({ isAllowed }) => !isAllowed)
+  return { kind: 'replay', target, verdict, reason, rows, firstDifference: differing < 0 ? null : differing }
+}
+
+const tones = { reproduced: 'bad', prevented: 'good', conforms: 'good', diverged: 'unsure', inconclusive: 'unsure' } as const
+
+/** The header of the trace, about what the system made of it. */
+export function replayHeader(header: ReportHeader, opening: Opening, run: RecordedRun): ReportHeader {
+  const { target, verdict, reason, rows, at } = run
+  const differing = rows.find(({ isAllowed }) => !isAllowed)
+  const isOutcome = differing !== undefined && reason === `${differing.text}: ${differing.real}`
+  const all = rows.at(-1)?.of ?? 0
+  const taken = rows.findLast(({ real }) => real !== null)?.of ?? 0
+  const steps = taken === all ? `all ${counted(all)} steps were taken` : `${counted(taken)} of ${counted(all)} steps were taken`
+  return {
+    ...header,
+    title: `${header.title} on ${target}`,
+    tone: tones[verdict],
+    sentence: `${verdict}: ${reason}`,
+    opening: {
+      ...opening,
+      what: `replay of a ${opening.what}`,
+      headline: visible(isOutcome ? `${reason}; the model allows ${differing.model}` : reason),
+      rule: { name: `${verdict.charAt(0).toUpperCase()}${verdict.slice(1)}${at === null ? '' : ` at step ${at}`}:`, text: steps },
+      // The bug is the model's: it says nothing of the system.
+      about: [],
+    },
+  }
+}

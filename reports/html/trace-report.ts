@@ -1,0 +1,80 @@
+/** The report of a trace. */
+import { requireOptions } from '../../core/history-options.ts'
+import { isolated } from '../../core/text/text.ts'
+import type { Replay } from '../../traces/document/replay.ts'
+import { type Drawable, drawable } from '../../traces/drawing/drawable.ts'
+import { strategyNames } from '../../traces/drawing/strategies.ts'
+import type { Fact, NextCommand, ReportDocument, ReportHeader, ReportView } from './document.ts'
+import { openingOf } from './opening.ts'
+import { replayHeader, replayView } from './replay-view.ts'
+import { traceView } from './trace-view.ts'
+
+export interface TraceReportOptions {
+  /** The command that finds the trace again. */
+  readonly command?: string
+  /** Commands to go on with: by default only the one that finds the trace again. */
+  readonly next?: readonly NextCommand[]
+  /** How it was found: by default what the trace itself says. */
+  readonly facts?: readonly Fact[]
+  /** Other properties that are violated, whose traces are not shown. */
+  readonly others?: readonly string[]
+  /** Views beside that of the trace. */
+  readonly views?: readonly ReportView[]
+}
+
+export function traceReport(replayed: Replay | Drawable, options: TraceReportOptions = {}): ReportDocument {
+  requireOptions('traceReport', options, { command: true, next: true, facts: true, others: true, views: true })
+  const { command, facts, others = [], views = [] } = options
+  const { next = command === undefined ? [] : [{ what: 'See it again', command }] } = options
+  const drawn = drawable(replayed)
+  const header = headerOf(drawn)
+  const { real } = replayed.trace
+  const opening = openingOf(replayed, drawn, header.sentence, next)
+  return {
+    header: {
+      ...(real === undefined ? { ...header, opening } : replayHeader(header, opening, real)),
+      facts: [
+        ...header.facts,
+        ...(others.length > 0 ? [{ name: 'violated, too', value: others.join(', ') }] : []),
+        ...(facts ?? howFound(replayed)),
+      ],
+      command: command ?? null,
+    },
+    views: [...(real === undefined ? [] : [replayView(real)]), traceView(replayed, drawn), ...views],
+  }
+}
+
+/** What the model was asked with. */
+export function modelFacts(bugs: readonly string[], constants: Readonly<Record<string, unknown>>): Fact[] {
+  return [
+    ...bugs.map((bug) => ({ name: 'bug', value: bug })),
+    ...Object.entries(constants).map(([name, value]) => ({ name, value: String(value) })),
+  ]
+}
+
+function headerOf({ trace, sentence: says, finding, refused, outdated }: Drawable): ReportHeader {
+  const { property, kind, message, constants, bugs, steps, loop } = trace
+  const because = says === '' ? '' : `: ${isolated(says)}`
+  const name = isolated(property)
+  const gone = `${name} is not ${kind === 'sometimes' ? 'witnessed' : 'violated'} any more${refused === undefined ? '' : `, because ${isolated(refused)}`}`
+  const found = `${name} is ${kind === 'sometimes' ? 'witnessed' : 'violated'}${because}${reasonOf(says, finding?.message ?? '')}`
+  const forEver =
+    loop === undefined ? '' : loop === steps.length ? ', then stuttering forever' : `, those after step ${loop} repeated forever`
+  const source = outdated === undefined ? [] : [{ name: 'drawn from the trace itself', value: outdated }]
+  return {
+    title: trace.model,
+    tone: kind === 'path' || (finding !== null && kind === 'sometimes') ? 'good' : finding === null ? 'unsure' : 'bad',
+    sentence: kind === 'path' ? `${isolated(trace.model)} allows these steps; ${isolated(message)}` : finding === null ? gone : found,
+    facts: [...modelFacts(bugs, constants), { name: 'steps', value: `${steps.length}${forEver}` }, ...source],
+    command: null,
+  }
+}
+
+/** What is wrong here, after what holds in general. */
+function reasonOf(general: string, message: string): string {
+  return message === '' || message === general ? '' : `; here, ${isolated(message)}`
+}
+
+function howFound({ trace: { strategy, seed } }: Pick<Replay, 'trace'>): Fact[] {
+  return [{ name: 'strategy', value: strategyNames[strategy] }, ...(seed === null ? [] : [{ name: 'seed', value: String(seed) }])]
+}

@@ -1,0 +1,168 @@
+/** A trace as the page of a report shows it: who sent what to whom, what changed, and which properties held when. */
+import { type Json, judgeLasso, type Property, program, type Simulation, type State, simulation } from '../../checker/index.ts'
+import { isLiveness } from '../../checker/language/properties.ts'
+import { sameJson } from '../../core/json.ts'
+import { visible } from '../../core/text/text.ts'
+import type { Execution } from '../../traces/document/execution-types.ts'
+import { writeTrace } from '../../traces/document/format.ts'
+import { traceItf } from '../../traces/document/itf.ts'
+import { traceMermaid } from '../../traces/document/mermaid.ts'
+import { findingText, type Replay } from '../../traces/document/replay.ts'
+import { type Drawable, drawable, selfContained } from '../../traces/drawing/drawable.ts'
+import { writesOf } from '../../traces/drawing/execution.ts'
+import { literal } from '../../traces/drawing/literal.ts'
+import type { ChangeText } from '../../traces/drawing/phrases.ts'
+import { type DrawnMessage, isOutside, type StoryStep, type TraceStory, tellStory } from '../../traces/drawing/story.ts'
+import { markOf, operationTexts, shortChanges, stepWords, textOf } from '../../traces/drawing/words.ts'
+import type { DrawnStep, Lane, Partition, PropertyStrip, TraceMessage, TraceView } from './document.ts'
+
+export function traceView(replayed: Replay | Drawable, drawn: Drawable = drawable(replayed)): TraceView {
+  const { trace, execution } = drawn
+  return {
+    ...pathView(execution),
+    properties: 'program' in replayed ? stripsOf(replayed) : recordedStrips(drawn),
+    loop: trace.loop ?? null,
+    exports: { json: writeTrace(selfContained(drawn)), mmd: traceMermaid(drawn), 'itf.json': traceItf(drawn) },
+  }
+}
+
+/** A path that need not be a trace, and no more than what happens on it. */
+export function pathView(execution: Execution): Omit<TraceView, 'properties' | 'loop' | 'exports'> {
+  const story = tellStory(execution)
+  const lanes = new Map(story.nodes.map((node, i) => [node, i]))
+  const environment = story.steps.some(isOutside) ? lanes.size : null
+  return {
+    kind: 'trace',
+    lanes: [
+      ...story.nodes.map((node): Lane => laneOf(story, node)),
+      ...(environment === null ? [] : [{ name: 'env', short: 'env', kind: 'environment', slots: [] } as const]),
+    ],
+    steps: story.steps.map((step, i) => ({
+      ...stepOf(execution, story, i),
+      lane: isOutside(step) ? environment : (lanes.get(step.lane ?? -1) ?? null),
+    })),
+    messages: messagesOf(story, lanes),
+    partitions: partitionsOf(story, lanes),
+    initial: Object.fromEntries(execution.slots.map(({ name }, slot) => [name, execution.states[0]?.[slot] as Json])),
+  }
+}
+
+function laneOf({ parties, slotsOf }: TraceStory, lane: number): Lane {
+  const [name, { role, number }] = [parties.nameOf(lane), parties.shortOf(lane)]
+  return { name, short: role + number, kind: role === '' ? 'node' : 'party', slots: slotsOf(lane) }
+}
+
+function stepOf(execution: Execution, { steps, parties, slotsOf }: TraceStory, i: number): Omit<DrawnStep, 'lane'> {
+  const step = steps[i] as StoryStep
+  const { action, lane, changes, operations } = step
+  return {
+    action,
+    text: textOfStep(step),
+    words: stepWords(step, parties),
+    mark: markOf(step),
+    writes: writesOf(execution, i),
+    changes: [
+      ...changes.map(({ path, before: was, after: is }): ChangeText => ({ path, before: textOf(was), after: textOf(is) })),
+      ...operationTexts(operations),
+    ],
+    brief: shortChanges(step, lane === null ? [] : slotsOf(lane)),
+  }
+}
+
+function textOfStep({ action, args, arrived, lost, copied }: StoryStep): string {
+  const messages = [...arrived, ...lost, ...copied.map(({ original }) => original)]
+  const texts = args.map((arg) => {
+    const message = messages.find(({ element }) => typeof arg === 'object' && sameJson(element, arg))
+    return message?.name ?? literal(arg)
+  })
+  return `${action}(${texts.join(', ')})`
+}
+
+function messagesOf({ steps, inFlight }: TraceStory, lanes: ReadonlyMap<number, number>): TraceMessage[] {
+  const sent = new Map<string, { message: DrawnMessage; at: number; copyOf: string | null }>()
+  const calls = new Set(steps.flatMap(({ called }) => called.map(({ name }) => name)))
+  const ended = new Map<string, { at: number; isLost: boolean }>()
+  const know = (message: DrawnMessage, at: number, copyOf: string | null = null): void => {
+    if (!sent.has(message.name)) sent.set(message.name, { message, at, copyOf })
+  }
+  for (const [i, { arrived, lost, sent: out, called, copied }] of steps.entries()) {
+    for (const call of called) {
+      know(call, i + 1)
+      ended.set(call.name, { at: i + 1, isLost: false })
+    }
+    // What arrives without having been sent was there from the start.
+    for (const message of [...arrived, ...lost]) know(message, 0)
+    for (const message of arrived) ended.set(message.name, { at: i + 1, isLost: false })
+    for (const message of lost) ended.set(message.name, { at: i + 1, isLost: true })
+    for (const message of out) know(message, i + 1)
+    for (const { original, copy } of copied) know(copy, i + 1, original.name)
+  }
+  for (const message of inFlight) know(message, 0)
+  return [...sent.values()].map(({ message: { name, from, to, content }, at, copyOf }) => ({
+    name,
+    from: from === null ? null : (lanes.get(from) ?? null),
+    to: lanes.get(to) ?? 0,
+    text: calls.has(name) && content === null ? '' : literal(content),
+    content,
+    sent: at,
+    ended: ended.get(name)?.at ?? null,
+    isLost: ended.get(name)?.isLost ?? false,
+    copyOf,
+    isCall: calls.has(name),
+  }))
+}
+
+function partitionsOf({ steps }: TraceStory, lanes: ReadonlyMap<number, number>): Partition[] {
+  const partitions: { lanes: readonly number[]; from: number; to: number | null }[] = []
+  for (const [i, { cut }] of steps.entries()) {
+    if (cut === undefined) continue
+    const last = partitions.at(-1)
+    if (last !== undefined && last.to === null) last.to = i + 1
+    if (cut !== null) partitions.push({ lanes: cut.flatMap((node) => lanes.get(node) ?? []), from: i + 1, to: null })
+  }
+  return partitions
+}
+
+/** The property of the trace comes first; the others are judged in the same states. */
+function stripsOf({ trace, states, program: { model }, finding }: Replay): PropertyStrip[] {
+  const { constants, bugs, fairness = true } = trace
+  const sim = simulation(program(model, { constants, bugs, fairness }))
+  const strips = [...sim.program.properties].map(([name, property]) => {
+    const strip = stripOf(sim, states, name, property)
+    if (trace.loop === undefined || !isLiveness(property)) return strip
+    const judged = judgeLasso(sim, name, { states, steps: trace.steps, loop: trace.loop })
+    return 'refused' in judged ? strip : { ...strip, message: visible(findingText(judged)) }
+  })
+  const own = strips.filter(({ name }) => name === trace.property)
+  const said = own.map((strip) => (strip.first === null && finding !== null ? { ...strip, message: visible(findingText(finding)) } : strip))
+  return [...said, ...strips.filter(({ name }) => name !== trace.property)]
+}
+
+/** What a trace says without its model: that its property is violated, or witnessed, at its end. */
+function recordedStrips({ trace: { property, kind }, execution: { steps }, sentence, finding }: Drawable): PropertyStrip[] {
+  if (finding === null || kind === 'path') return []
+  const holds = [...steps.map(() => null), kind === 'sometimes']
+  return [{ name: property, kind, sentence, holds, first: steps.length, message: visible(findingText(finding)) }]
+}
+
+/** One property in each of these states. */
+export function stripOf(sim: Simulation, states: readonly State[], name: string, property: Property): PropertyStrip {
+  const found = states.map((state, i) => {
+    const findings = property.kind === 'step' ? (i === 0 ? [] : sim.judgeStep(states[i - 1] as State, state)) : sim.judge(state)
+    return findings.find((finding) => finding.property === name) ?? null
+  })
+  const first = found.findIndex((finding) => finding !== null)
+  const firstFound = found[first]
+  const says = (i: number): boolean | null => {
+    if (isLiveness(property) || (property.kind === 'step' && i === 0)) return null
+    return property.kind === 'sometimes' ? found[i] !== null : found[i] === null
+  }
+  return {
+    name,
+    kind: property.kind,
+    sentence: property.sentence,
+    holds: states.map((_, i) => says(i)),
+    first: first < 0 ? null : first,
+    message: firstFound === undefined || firstFound === null ? '' : visible(findingText(firstFound)),
+  }
+}

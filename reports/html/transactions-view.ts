@@ -1,0 +1,162 @@
+/** Transactions, judged at one level, as the page of a report shows them: the cycle that is forbidden, and all of them in time. */
+import { type LevelJudgement, type Story, storyOfLevel, type TransactionTable } from '../../properties/index.ts'
+import { type EdgeKind, rt, rw, so, wr, ww } from '../../properties/isolation/edge.ts'
+import { type DrawnEdge, drawnEdges } from '../../properties/isolation/evidence/draw-cycle-edges.ts'
+import { Cast } from '../../properties/isolation/evidence/transaction-labels.ts'
+import { happenedIn } from '../../properties/isolation/evidence/explain-titles.ts'
+import { keyText, stepText, wholeStepText } from '../../properties/isolation/evidence/explain-words.ts'
+import { aborted, committed, isRecorded } from '../../properties/isolation/table/transaction-table.ts'
+import { verdictText } from '../../histories/drawing/picture-verdict.ts'
+import type { TransactionsVerdict } from '../../histories/verdicts/verify-transactions.ts'
+import type { DependencyEdge, TransactionBar, TransactionsView } from './document.ts'
+import { tones } from './history-view.ts'
+
+/** Of more transactions those near the cycle are shown. */
+const transactionsMax = 2000
+
+export function transactionsView({ judgement }: TransactionsVerdict, level: LevelJudgement): TransactionsView {
+  const { table } = judgement.facts
+  const story = storyOfLevel(level, judgement)
+  const edges = story === null ? [] : drawnEdges(story)
+  // The edges may have brought in others: who appears is known only now.
+  const cast = story?.cast ?? new Cast(table)
+  const shown = nearTo(table, cast.transactions)
+  const explanation = story === null ? [] : [...story.explanation.because, story.explanation.conclusion].filter((line) => line !== '')
+  return {
+    kind: 'transactions',
+    level: level.level,
+    tone: tones[level.verdict],
+    verdict: verdictText(level).text,
+    happened: story && happenedIn(story.name),
+    sentence: story === null ? sentenceOf(level) : contradictionOf(story),
+    explanation,
+    transactions: barsOf(table, cast, shown, level.because.kind === 'anomaly' ? (level.because.anomaly.steps ?? []) : []),
+    edges: story === null ? [] : edges.map((edge) => edgeOf(story, edge, explanation)),
+    hasTimes: table.hasTimes,
+    notes: notesOf(table, shown.length, story, level),
+  }
+}
+
+/** Cycles of more transactions are told by their number. */
+const toldMax = 4
+
+/** The name of it, and the orders that contradict each other. */
+function contradictionOf({ name, explanation: { title, conclusion }, cast, edges }: Story): string {
+  const isNamed = happenedIn(name) !== null
+  const isCycle = edges.length > 1 && edges.every(({ to }, i) => to === edges[(i + 1) % edges.length]?.from)
+  const orders = edges.map(({ from, to }, i) => `${cast.name(from)} ${i === 0 ? 'must come ' : ''}before ${cast.name(to)}`)
+  const why = !isCycle
+    ? conclusion
+    : edges.length > toldMax
+      ? `each of ${edges.length} transactions must come before the next, and the last before the first`
+      : `${orders.slice(0, -1).join(', ')}, and ${orders.at(-1)}`
+  return [...(isNamed || why === '' ? [title] : []), ...(why === '' ? [] : [why])].join('. ')
+}
+
+function sentenceOf({ because }: LevelJudgement): string {
+  switch (because.kind) {
+    case 'implied':
+      return `${because.by} holds, which is stronger`
+    case 'limit':
+      return `stopped by the limit on ${because.limit}: ${because.reached}`
+    case 'inapplicable':
+      return because.reason
+    default:
+      return 'no dependencies of the transactions contradict each other'
+  }
+}
+
+/** In the order of their beginnings; of too many, those nearest to the ones that are spoken of. */
+function nearTo(table: TransactionTable, spokenOf: readonly number[]): number[] {
+  const place = (transaction: number): number => (table.hasTimes ? (table.began[transaction] as number) : transaction)
+  const isSaid = (transaction: number): boolean => isRecorded(table, transaction) || spokenOf.includes(transaction)
+  const all = Array.from({ length: table.count }, (_, transaction) => transaction).filter(isSaid)
+  all.sort((a, b) => place(a) - place(b))
+  if (all.length <= transactionsMax) return all
+  const rank = new Map(all.map((transaction, i) => [transaction, i]))
+  const centres = spokenOf.length === 0 ? [0] : spokenOf.map((transaction) => rank.get(transaction) as number)
+  const away = all.map((_, i) => Math.min(...centres.map((centre) => Math.abs(centre - i))))
+  const nearest = [...all.keys()].sort((a, b) => (away[a] as number) - (away[b] as number)).slice(0, transactionsMax)
+  return nearest.sort((a, b) => a - b).map((i) => all[i] as number)
+}
+
+/** @param wrong steps that show what is wrong */
+function barsOf(table: TransactionTable, cast: Cast, shown: readonly number[], wrong: readonly number[]): TransactionBar[] {
+  const orders = new Map<number, number>()
+  return shown.map((transaction) => {
+    const session = table.session[transaction] as number
+    const order = orders.get(session) ?? 0
+    orders.set(session, order + 1)
+    const indexes = cast.has(transaction) ? cast.steps(transaction).flatMap(({ step }, i) => (wrong.includes(step) ? [i] : [])) : []
+    return { ...barOf(table, cast, transaction, order), ...(indexes.length > 0 && { wrong: indexes }) }
+  })
+}
+
+/** @param order how many of its session come before it */
+function barOf(table: TransactionTable, cast: Cast, transaction: number, order: number): TransactionBar {
+  const session = table.session[transaction] as number
+  const status = table.status[transaction]
+  const [began, ended] = [table.began[transaction] as number, table.ended[transaction] as number]
+  return {
+    id: transaction,
+    name: cast.has(transaction) ? cast.name(transaction) : null,
+    process: !isRecorded(table, transaction) ? 'not recorded' : session === -1 ? '?' : String(table.sessions[session]),
+    operations: cast.has(transaction) ? cast.steps(transaction).map(({ text }) => text) : firstSteps(table, transaction),
+    ...(cast.has(transaction) && { whole: wholeSteps(table, transaction) }),
+    status: status === committed ? 'committed' : status === aborted ? 'aborted' : 'unknown',
+    call: table.hasTimes ? began : 2 * order,
+    return: table.hasTimes ? (ended === -1 ? null : ended) : 2 * order + 1,
+  }
+}
+
+/** Characters of a key or value that a page has at most. */
+const wholeWidth = 10_000
+
+function wholeSteps(table: TransactionTable, transaction: number): string[] {
+  const [from, end] = [table.stepsFrom[transaction] as number, table.stepsFrom[transaction + 1] as number]
+  return Array.from({ length: end - from }, (_, i) => wholeStepText(table, from + i, wholeWidth))
+}
+
+/** Steps of those that the proof does not speak of. */
+const stepsMax = 8
+
+function firstSteps(table: TransactionTable, transaction: number): string[] {
+  const [from, end] = [table.stepsFrom[transaction] as number, table.stepsFrom[transaction + 1] as number]
+  const count = Math.min(end - from, stepsMax)
+  const texts = Array.from({ length: count }, (_, i) => stepText(table, from + i, () => false))
+  return count < end - from ? [...texts, '…'] : texts
+}
+
+function edgeOf({ facts: { table }, cast }: Story, edge: DrawnEdge, explanation: readonly string[]): DependencyEdge {
+  const { from, to, kind, key, text, fromStep, toStep, isProof } = edge
+  const line = isProof ? explanation.findIndex((one) => one.includes(`${cast.name(from)} < ${cast.name(to)}, because ${text}`)) : -1
+  const index = (transaction: number, step: number): number | null => {
+    const at = step === -1 ? -1 : cast.steps(transaction).findIndex((shown) => shown.step === step)
+    return at === -1 ? null : at
+  }
+  return {
+    from,
+    to,
+    kind: kindNames[kind],
+    key: key === -1 ? null : keyText(table, key),
+    reason: text,
+    isProof,
+    line: line === -1 ? null : line,
+    fromOperation: index(from, fromStep),
+    toOperation: index(to, toStep),
+  }
+}
+
+const kindNames: Readonly<Record<EdgeKind, string>> = { [ww]: 'ww', [wr]: 'wr', [rw]: 'rw', [so]: 'session', [rt]: 'real-time' }
+
+function notesOf(table: TransactionTable, shown: number, story: Story | null, { because }: LevelJudgement): string[] {
+  const notes: string[] = []
+  if (because.kind === 'implied' && story !== null) notes.push(`${because.by} is violated by this, and so is every level above it.`)
+  const { recorded = table.count } = table
+  if (shown < recorded)
+    notes.push(
+      `Of ${recorded.toLocaleString('en')} transactions ${shown.toLocaleString('en')} are in this page: ${story === null ? 'the first ones' : 'those nearest to the transactions of the proof'}.`,
+    )
+  if (!table.hasTimes) notes.push('The transactions have no times: in the diagram, only the order within a lane is meaningful.')
+  return notes
+}

@@ -1,0 +1,177 @@
+/** The report of a history that was judged. */
+import { basename } from 'node:path'
+import { counted, plural, shortTime } from '../../core/text/quantities.ts'
+import { visible } from '../../core/text/text.ts'
+import { verdictText } from '../../histories/drawing/picture-verdict.ts'
+import { transactionsText } from '../../histories/drawing/show-isolation.ts'
+import { workloadLevel } from '../../histories/drawing/show-workload.ts'
+import { type AnyVerdict, levelVerdicts } from '../../histories/verdicts/any-verdict.ts'
+import { worstVerdict } from '../../histories/verdicts/verdict-document.ts'
+import type { FileVerdict } from '../../histories/verdicts/verify-file.ts'
+import type { TransactionsVerdict } from '../../histories/verdicts/verify-transactions.ts'
+import type { WorkloadVerdict } from '../../histories/verdicts/verify-workload.ts'
+import type { Fact, Opening, ReportDocument, ReportView } from './document.ts'
+import { findingsView } from './findings-view.ts'
+import { historyView, tones } from './history-view.ts'
+import { transactionsView } from './transactions-view.ts'
+import { type JudgedLevel, leftOut, levelsOpening, levelsText, namesOf, nextOf } from './verdict-opening.ts'
+
+/** Levels that have a view of their own where several were judged. */
+const levelsMax = 4
+/** Operations in a page, all its views together. */
+const operationsMax = 20_000
+
+/** @param command what judges the file again */
+export function verdictReport(found: AnyVerdict, command: string): ReportDocument {
+  const { what, headline, rule, sentence, facts, views } = partsOf(found)
+  const verdicts = levelVerdicts(found)
+  const tone = tones[verdicts.length === 1 ? (verdicts[0] ?? 'unknown') : worstVerdict(verdicts)]
+  const opening = { what, bugs: [], headline, rule, about: leftOut(found), step: 0, next: nextOf(found, command) }
+  return {
+    header: {
+      title: basename(found.file),
+      tone,
+      sentence,
+      facts,
+      command,
+      opening,
+      warnings: found.warnings.map((warning) => visible(warning)),
+    },
+    views,
+  }
+}
+
+interface Parts extends Pick<Opening, 'what' | 'headline' | 'rule'> {
+  readonly sentence: string
+  readonly facts: readonly Fact[]
+  readonly views: readonly ReportView[]
+}
+
+function partsOf(found: AnyVerdict): Parts {
+  if (!('kind' in found)) return historyParts(found)
+  return found.kind === 'workload' ? workloadParts(found) : transactionsParts(found)
+}
+
+function historyParts(found: FileVerdict): Parts {
+  const { judgements, model, format, events } = found
+  const { operations = 0, objects = 1 } = judgements[0] ?? {}
+  const told = toldOf(judgements)
+  const views = told.map((judgement) => historyView(found, judgement, Math.floor(operationsMax / told.length)))
+  const keys = objects > 1 ? ` on ${plural(objects, 'key')}` : ''
+  return {
+    what: `history of ${plural(operations, 'operation')}${keys}, checked as ${model}`,
+    ...levelsOpening({ levels: judgements, shown: views[0], extent: `${allOf(operations, 'operation')}${keys}` }),
+    sentence: sentenceOf(judgements),
+    facts: [
+      { name: 'specification', value: model },
+      { name: 'operations', value: counted(operations) },
+      ...(objects > 1 ? [{ name: 'keys', value: counted(objects) }] : []),
+      { name: 'events', value: counted(events) },
+      { name: 'format', value: format },
+      ...levelFacts(judgements, ['violated', 'holds', 'unknown', 'inapplicable']),
+      ...timeFacts(judgements),
+    ],
+    views,
+  }
+}
+
+function transactionsParts(found: TransactionsVerdict): Parts {
+  const { judgement, model, format, events } = found
+  const { levels, transactions, anomalies, seconds, strongest, weakest } = judgement
+  const names = [...new Set(anomalies.map(({ name }) => name))]
+  const views = toldOf(levels).map((level) => transactionsView(found, level))
+  return {
+    what: `history of ${transactionsText(judgement)}`,
+    ...levelsOpening({
+      levels,
+      shown: views[0],
+      extent: allOf(transactions.committed, 'committed transaction'),
+      summary: `${weakest.join(', ')} and what is stronger; ${strongest.length === 0 ? 'no level holds' : `${strongest.join(', ')} and what is weaker hold`}`,
+    }),
+    sentence: sentenceOf(levels),
+    facts: [
+      { name: 'model', value: model },
+      ...Object.entries(transactions).flatMap(([name, count]) => (count === 0 ? [] : [{ name, value: counted(count) }])),
+      { name: 'events', value: counted(events) },
+      { name: 'format', value: format },
+      ...(levels.length === 1
+        ? []
+        : [
+            { name: 'strongest that hold', value: strongest.join(', ') || 'none' },
+            { name: 'weakest violated', value: weakest.join(', ') || 'none' },
+            ...levelFacts(levels, ['unknown', 'inapplicable']),
+          ]),
+      ...(names.length === 0 ? [] : [{ name: 'anomalies', value: names.join(', ') }]),
+      ...(levels.length === 1 && levels[0] !== undefined ? [{ name: 'by', value: levels[0].algorithm }] : []),
+      { name: 'time', value: shortTime(seconds) },
+    ],
+    views,
+  }
+}
+
+function workloadParts(found: WorkloadVerdict): Parts {
+  const { model, format, history, decision, seconds } = found
+  const { verdict, operations, findings, note } = decision
+  const sentence = verdictText({ level: workloadLevel(model), verdict }).text
+  const [first] = findings
+  return {
+    what: `history of ${plural(operations, 'operation')}`,
+    ...(first !== undefined && verdict === 'violated'
+      ? { headline: visible(first.sentence), rule: { name: `${first.name}:`, text: sentence } }
+      : {
+          headline: verdict === 'holds' ? `${sentence}, in ${allOf(operations, 'operation')}` : sentence,
+          rule: { name: null, text: note },
+        }),
+    sentence,
+    facts: [
+      { name: 'model', value: model },
+      { name: 'operations', value: counted(operations) },
+      { name: 'events', value: counted(history.length) },
+      { name: 'format', value: format },
+      { name: 'time', value: shortTime(seconds) },
+    ],
+    views: [findingsView(found)],
+  }
+}
+
+/** `all 5 operations`, `its only operation` */
+function allOf(count: number, noun: string): string {
+  return count === 1 ? `its only ${noun}` : `all ${plural(count, noun)}`
+}
+
+/** Those that are violated, but for what others show already; else the first that holds, or else that is unknown. */
+function toldOf<L extends JudgedLevel & { readonly because?: { readonly kind: string } }>(levels: readonly L[]): readonly L[] {
+  const violated = levels.filter(({ verdict }) => verdict === 'violated')
+  const [first] = levels
+  if (violated.length > 0) {
+    const own = violated.filter(({ because }) => because?.kind !== 'implied')
+    return (own.length === 0 ? violated : own).slice(0, levelsMax)
+  }
+  const one = levels.find(({ verdict }) => verdict === 'holds') ?? levels.find(({ verdict }) => verdict === 'unknown') ?? first
+  return one === undefined ? [] : [one]
+}
+
+function sentenceOf(levels: readonly JudgedLevel[]): string {
+  const [first] = levels
+  return first !== undefined && levels.length === 1 ? verdictText(first).text : levelsText(levels)
+}
+
+/** Of several levels: which. */
+function levelFacts(levels: readonly JudgedLevel[], verdicts: readonly JudgedLevel['verdict'][]): Fact[] {
+  if (levels.length === 1) return []
+  return verdicts.flatMap((wanted) => {
+    const value = namesOf(levels, wanted)
+    return value === '' ? [] : [{ name: factNames[wanted], value }]
+  })
+}
+
+const factNames = { violated: 'violated', holds: 'hold', unknown: 'unknown', inapplicable: 'do not apply' } as const
+
+function timeFacts(judgements: FileVerdict['judgements']): Fact[] {
+  const [only] = judgements
+  const seconds = judgements.reduce((sum, one) => sum + one.seconds, 0)
+  return [
+    ...(only !== undefined && judgements.length === 1 ? [{ name: 'by', value: only.algorithm }] : []),
+    { name: 'time', value: shortTime(seconds) },
+  ]
+}
