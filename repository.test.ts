@@ -8,18 +8,28 @@ import { groupBy } from 'lodash'
 import { describe, expect, it } from 'vitest'
 import { parseAst } from 'vitest/node'
 
-/** Each folder and the folders that it may import. */
+const libraries = ['io', 'checker', 'properties', 'models', 'tla', 'traces', 'histories', 'maelstrom', 'reports']
+
+/** The layer table: the folders that each top-level folder may import, besides `core/`. It applies to type imports too. */
 const layers: Readonly<Record<string, readonly string[]>> = {
   core: [],
-  checker: ['core'],
-  properties: ['core'],
-  models: ['checker', 'properties', 'core'],
-  traces: ['models', 'checker', 'properties', 'core'],
-  tla: ['traces', 'checker', 'core'],
-  cli: ['tla', 'traces', 'models', 'checker', 'properties', 'core'],
+  io: [],
+  checker: [],
+  properties: [],
+  models: ['checker', 'properties'],
+  tla: ['io', 'checker'],
+  traces: ['io', 'checker', 'properties', 'models'],
+  histories: ['io', 'properties'],
+  maelstrom: ['io', 'checker', 'properties', 'histories'],
+  reports: ['checker', 'properties', 'traces', 'histories'],
+  api: libraries,
+  cli: [...libraries, 'api'],
 }
 
-/** The folders that know no file, no process and no terminal, and what they therefore do without. */
+/** Inside `checker/`, a folder may import only those before it, and `store/` none of them. Files at the top level may import all. */
+const checkerLayers = ['language', 'interpreter', 'store', 'memo', 'engine', 'reduction', 'wasm', 'search', 'liveness', 'strategies']
+
+/** These folders use no files, processes, network or terminal. Their tests obey the layer table; other tests may import any folder. */
 const pure: readonly string[] = ['core', 'checker', 'properties', 'models']
 const machinery = /^node:(child_process|dgram|fs|http|https|http2|net|readline|tty)(\/|$)/
 
@@ -40,24 +50,39 @@ const manifest = JSON.parse(read('package.json')) as Manifest
  */
 const isInstalled = (name: string, file: string): boolean =>
   name in manifest.dependencies ||
-  (name in manifest.optionalDependencies && /^(traces\/replay|cli\/sweep)\//.test(file)) ||
+  (name in manifest.optionalDependencies && /^(traces\/replay|cli\/jobs)\//.test(file)) ||
   // The build puts what the page needs into it.
   (name in manifest.devDependencies && file.startsWith('reports/html/page/')) ||
-  (name in (manifest.peerDependencies ?? {}) && file.startsWith(`traces/${name}`) && dirname(file) === 'traces')
+  (name in (manifest.peerDependencies ?? {}) && file === `api/${name}.ts`)
 const files = listFiles('.')
 const sources = files.filter((file) => /\.tsx?$/.test(file))
+const entryPoints = sources.filter((file) => /^(\w+\/index|api\/[\w-]+)\.ts$/.test(file))
 
 describe('imports', () => {
-  it('run one way: cli, traces, models, checker and properties, then core', () => {
+  it('follow the layer table', () => {
     expect(sources.flatMap((file) => misplacedImports(file, read(file)))).toEqual([])
   })
 
+  it('are documented in CONTRIBUTING.md as the layer table has them', () => {
+    const rows = [...read('CONTRIBUTING.md').matchAll(/^\| `(\w+)\/` \|.*\| ([^|]*) \|$/gm)]
+    const documented = rows.map(([, folder, imports = ''], row) => {
+      const above = rows.slice(1, row).map(([, name]) => name)
+      return [folder, imports === 'all of the above' ? above : [...imports.matchAll(/`(\w+)`/g)].map(([, name]) => name)]
+    })
+    expect(documented).toEqual(Object.entries(layers))
+    expect(read('CONTRIBUTING.md').replaceAll('\n', ' ')).toContain(checkerLayers.map((name) => `\`${name}\``).join(', '))
+  })
+
   it.each([
+    ['tla/a.ts', "import type { Replay } from '../traces/document/replay.ts'"],
+    ['checker/engine/a.ts', "import type { Search } from '../search/search.ts'"],
+    ['checker/store/a.ts', "import '../language/program.ts'"],
+    ['checker/language/a.ts', "import '../check.ts'"],
     ['checker/engine/a.ts', "import type { Raft } from '../../models/raft/raft.ts'"],
     ['checker/a.test.ts', "import { raft } from '../models/index.ts'"],
-    ['checker/a.ts', "export * from '../traces/index.ts'"],
+    ['checker/a.ts', "export * from '../api/traces.ts'"],
     ['properties/a.ts', "import '../checker/index.ts'"],
-    ['models/a/a.ts', "export const showTrace = await import('../../traces/index.ts')"],
+    ['models/a/a.ts', "export const showTrace = await import('../../api/traces.ts')"],
     ['traces/a.ts', "export type Main = import('../cli/main.ts').Main"],
     ['traces/a.ts', "import '../checker/testing/reference.ts'"],
     ['cli/a.ts', "import { measure } from '../bench/measure.ts'"],
@@ -70,7 +95,7 @@ describe('imports', () => {
   })
 
   it.each([
-    ['cli/a.ts', "import { showTrace } from '../traces/index.ts'"],
+    ['cli/a.ts', "import { showTrace } from '../api/traces.ts'"],
     ['models/a/a.ts', "import { cell } from '../../checker/index.ts'"],
     ['checker/language/a.ts', "import { always } from './properties.ts'"],
     ['checker/a.test.ts', "import { reference } from './testing/reference.ts'\nimport { expect } from 'vitest'"],
@@ -117,8 +142,8 @@ describe('the text', () => {
     )
     expect(declared.length).toBeGreaterThan(1000)
     const known = new Set(
-      Object.keys(layers).flatMap((layer) => {
-        const index = existsSync(`${layer}/index.ts`) ? read(`${layer}/index.ts`) : ''
+      entryPoints.flatMap((file) => {
+        const index = read(file)
         return [...index.matchAll(/^export (?:type )?\{([^}]*)\}/gm)].flatMap(([, names = '']) => names.match(/\w+(?=,|\s*$)/g) ?? [])
       }),
     )
@@ -148,9 +173,11 @@ describe('package.json', () => {
 
   const targets = Object.values(manifest.exports).flatMap((target) => (typeof target === 'string' ? [] : [target.types, target.default]))
 
-  it('exports the index of every folder that has one', () => {
-    const indexes = Object.keys(layers).filter((layer) => existsSync(`${layer}/index.ts`))
-    const expected = indexes.map((layer) => [layer === 'checker' ? '.' : `./${layer}`, `./dist/${layer}/index`])
+  it('exports every entry point', () => {
+    const expected = entryPoints.map((file) => {
+      const name = file.replace(/^api\/|\/index\.ts$|\.ts$/g, '')
+      return [name === 'checker' ? '.' : `./${name}`, `./dist/${file.replace(/\.ts$/, '')}`]
+    })
     const actual = Object.entries(manifest.exports).flatMap(([path, target]) =>
       typeof target === 'string' ? [] : [[path, target.default.replace(/\.js$/, '')]],
     )
@@ -187,8 +214,11 @@ function misplacedImports(file: string, source: string): string[] {
 
   function misplacedFile(path: string): string | null {
     const target = path.split('/')[0] as string
-    if (target !== layer && !allowed?.includes(target)) return `${layer}/ may import ${allowed?.join(', ') || 'nothing but itself'}`
-    return isForTests(path) && !isForTests(file) ? 'it is not part of the package' : null
+    const isAllowed = [layer, 'core', ...(allowed ?? [])].includes(target) || (isForTests(file) && !pure.includes(layer))
+    if (!isAllowed) return `${layer}/ may import only ${['core', ...(allowed ?? [])].join(', ')}`
+    if (isForTests(file)) return null
+    if (layer === 'checker' && target === 'checker' && !followsCheckerLayers(file, path)) return 'it is in a later layer of checker/'
+    return isForTests(path) ? 'it is not part of the package' : null
   }
 
   function misplacedPackage(specifier: string): string | null {
@@ -205,8 +235,14 @@ function misplacedImports(file: string, source: string): string[] {
   }
 }
 
+function followsCheckerLayers(from: string, to: string): boolean {
+  const rankOf = (file: string): number => (dirname(file) === 'checker' ? checkerLayers.length : checkerLayers.indexOf(file.split('/')[1] ?? ''))
+  return from.startsWith('checker/store/') ? to.startsWith('checker/store/') : rankOf(to) >= 0 && rankOf(to) <= rankOf(from)
+}
+
+/** Tests, their helpers and build scripts, none of which is shipped. */
 function isForTests(file: string): boolean {
-  return file.endsWith('.test.ts') || file.includes('/testing/')
+  return file.endsWith('.test.ts') || /\/(testing|build)\//.test(file)
 }
 
 /** What a file imports or re-exports from: values and types, static and dynamic. */
