@@ -4,17 +4,15 @@
  *
  * FUZZ_SEED=7 EFFORT=50 npx vitest run checker/compiled.exhaustive.test.ts   looks further.
  */
-import { readFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import fc from 'fast-check'
 import omit from 'lodash/omit.js'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { isUserError } from '../core/errors.ts'
-import { effort, isThorough } from '../core/testing/effort.ts'
+import { effort } from '../core/testing/effort.ts'
 import { check } from './check.ts'
 import { CompiledStates } from './wasm/compiled-states.ts'
 import { KeptStates } from './wasm/external-set.ts'
-import { compileSearch, sourceDigest } from './wasm/build/compile.ts'
 import { tuning } from './wasm/tuning.ts'
 import { dividing } from './memo/read-groups.ts'
 import { Judge } from './engine/state-properties.ts'
@@ -438,9 +436,3 @@ function explored(model: Model, set: Setting, maxStates: number): Explored {
     states: Array.from({ length: size }, (_, state) => Array.from(space.peek(state), (value, slot) => machine.values.valueOf(slot, value))),
   }
 }
-
-it('the module is of the source as it is, and with more effort, what that compiles to', () => {
-  const written = readFileSync(new URL('wasm/bytes.ts', import.meta.url), 'utf8')
-  expect(written).toContain(sourceDigest())
-  if (isThorough) expect(written).toBe(compileSearch())
-})

@@ -1,58 +1,77 @@
-/** Compiles the search to WebAssembly, as text for `bytes.ts`. Run by itself, it writes that file where the source has changed. */
-import { execFileSync } from 'node:child_process'
+/** Compiles `../assembly` to WebAssembly and writes the modules to `../bytes.ts`, unless that file is up to date. */
 import { createHash } from 'node:crypto'
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-const compiler = fileURLToPath(import.meta.resolve('assemblyscript/asc')).replace(/dist.asc\.js$/, 'bin/asc.js')
-const folder = fileURLToPath(new URL('../assembly', import.meta.url))
-const file = fileURLToPath(new URL('../bytes.ts', import.meta.url))
+const sourceFolder = fileURLToPath(new URL('../assembly', import.meta.url))
+const output = fileURLToPath(new URL('../bytes.ts', import.meta.url))
 
-export function compileSearch(): string {
-  return `/** The search in WebAssembly, for states of so many words. \`npm run build\` writes it, from the source ${sourceDigest()}. */
+/** Each module is specialized for one state width, in 32-bit words. */
+const stateWidths = [2, 3, 4]
 
-/** \`assembly/search.ts\`, for one thread. */
-export const bytes: Readonly<Record<number, string>> = ${record((words) => compile('search.ts', words, []))}
-
-/** The same for states that are kept elsewhere. */
-export const keptBytes: Readonly<Record<number, string>> = ${record((words) => compile('search.ts', words, ['KEPT'], ['--importTable']))}
-
-/** \`assembly/visited.ts\`, which knows those states. */
-export const visitedBytes: Readonly<Record<number, string>> = ${record((words) => compile('visited.ts', words, ['KEPT'], ['--importTable']))}
-
-/** \`assembly/together.ts\`, for several. */
-export const sharedBytes: Readonly<Record<number, string>> = ${record((words) => compile('together.ts', words, ['SHARED'], shared))}
-`
+interface Variant {
+  /** The name of the export in `bytes.ts`, and its doc comment. */
+  readonly name: string
+  readonly about: string
+  readonly entry: string
+  /** The compile-time constant that is set to 1. */
+  readonly mode?: 'SHARED' | 'KEPT'
+  readonly flags?: readonly string[]
 }
 
-/** The memory of several threads has a fixed largest size. */
-const shared = ['--enable', 'threads', '--sharedMemory', '--initialMemory', '1', '--maximumMemory', `${2 ** 16}`]
+const variants: readonly Variant[] = [
+  { name: 'bytes', about: 'The single-threaded search.', entry: 'search.ts' },
+  { name: 'keptBytes', about: 'The search over states in external storage.', entry: 'search.ts', mode: 'KEPT', flags: ['--importTable'] },
+  { name: 'visitedBytes', about: 'The visited set for states in external storage.', entry: 'visited.ts', mode: 'KEPT', flags: ['--importTable'] },
+  {
+    name: 'sharedBytes',
+    about: 'The parallel search.',
+    entry: 'parallel-bfs.ts',
+    mode: 'SHARED',
+    // Shared memory must declare its maximum size.
+    flags: ['--enable', 'threads', '--sharedMemory', '--initialMemory', '1', '--maximumMemory', `${2 ** 16}`],
+  },
+]
 
-function record(module: (words: number) => Buffer): string {
-  return `{\n${[2, 3, 4].map((words) => `  ${words}: '${module(words).toString('base64')}',\n`).join('')}}`
-}
-
-function compile(entry: string, words: number, uses: readonly string[], options: readonly string[] = []): Buffer {
-  const out = mkdtempSync(join(tmpdir(), 'counterpoint-search-'))
-  try {
-    const given = [`WORDS=${words}`, ...['SHARED', 'KEPT'].map((name) => `${name}=${uses.includes(name) ? 1 : 0}`)]
-    const constants = given.flatMap((use) => ['--use', use])
-    const settings = ['-O3', '--noAssert', '--runtime', 'stub', '--importMemory', ...constants, ...options]
-    execFileSync(process.execPath, [compiler, entry, '--outFile', join(out, 'search.wasm'), ...settings], { cwd: folder })
-    return readFileSync(join(out, 'search.wasm'))
-  } finally {
-    rmSync(out, { recursive: true, force: true })
-  }
-}
-
-/** Changes with every file of the source. */
-export function sourceDigest(): string {
-  const hash = createHash('sha256')
-  for (const name of readdirSync(folder).sort()) hash.update(readFileSync(join(folder, name)))
+/** Hashes everything that determines the output: the compiler version, the flags in this script, and the source. */
+function digestInputs(): string {
+  const { version } = createRequire(import.meta.url)('assemblyscript/package.json') as { readonly version: string }
+  const hash = createHash('sha256').update(version).update(readFileSync(fileURLToPath(import.meta.url)))
+  for (const name of readdirSync(sourceFolder).sort()) hash.update(readFileSync(join(sourceFolder, name)))
   return hash.digest('hex')
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url) && !readFileSync(file, 'utf8').includes(sourceDigest()))
-  writeFileSync(file, compileSearch())
+/** Declared here because the compiler's own types redeclare globals such as `console`. */
+interface Compiler {
+  main(
+    args: readonly string[],
+    options: { readonly writeFile: (name: string, contents: Uint8Array) => void },
+  ): Promise<{ readonly error: Error | null; readonly stderr: unknown }>
+}
+
+async function compile({ entry, mode, flags = [] }: Variant, words: number): Promise<string> {
+  const asc = (await import(import.meta.resolve('assemblyscript/asc'))) as Compiler
+  const constants = [`WORDS=${words}`, ...['SHARED', 'KEPT'].map((name) => `${name}=${name === mode ? 1 : 0}`)]
+  const settings = ['-O3', '--noAssert', '--runtime', 'stub', '--importMemory', ...constants.flatMap((use) => ['--use', use]), ...flags]
+  let binary = ''
+  const { error, stderr } = await asc.main([entry, '--baseDir', sourceFolder, '--outFile', 'search.wasm', ...settings], {
+    writeFile: (_, contents) => {
+      binary = Buffer.from(contents).toString('base64')
+    },
+  })
+  if (error) throw new Error(`cannot compile ${entry}: ${error.message}\n${stderr}`)
+  return binary
+}
+
+const header = `/** Generated by build/compile.ts from inputs ${digestInputs()}. Base64 WebAssembly modules, by words per state. */\n`
+if (!existsSync(output) || !readFileSync(output, 'utf8').startsWith(header)) {
+  let text = header
+  for (const variant of variants) {
+    text += `\n/** ${variant.about} */\nexport const ${variant.name}: Readonly<Record<number, string>> = {\n`
+    for (const words of stateWidths) text += `  ${words}: '${await compile(variant, words)}',\n`
+    text += '}\n'
+  }
+  writeFileSync(output, text)
+}
