@@ -53,7 +53,7 @@ const isInstalled = (name: string, file: string): boolean =>
   (name in manifest.optionalDependencies && /^(traces\/replay|cli\/jobs)\//.test(file)) ||
   // The build puts what the page needs into it.
   (name in manifest.devDependencies && file.startsWith('reports/html/page/')) ||
-  (name in (manifest.peerDependencies ?? {}) && file === `api/${name}.ts`)
+  (name in (manifest.peerDependencies ?? {}) && /^(api|traces)$/.test(dirname(file)) && file.includes(`/${name}`))
 const files = listFiles('.')
 const sources = files.filter((file) => /\.tsx?$/.test(file))
 const entryPoints = sources.filter((file) => /^(\w+\/index|api\/[\w-]+)\.ts$/.test(file))
@@ -236,7 +236,8 @@ function misplacedImports(file: string, source: string): string[] {
 }
 
 function followsCheckerLayers(from: string, to: string): boolean {
-  const rankOf = (file: string): number => (dirname(file) === 'checker' ? checkerLayers.length : checkerLayers.indexOf(file.split('/')[1] ?? ''))
+  const rankOf = (file: string): number =>
+    dirname(file) === 'checker' ? checkerLayers.length : checkerLayers.indexOf(file.split('/')[1] ?? '')
   return from.startsWith('checker/store/') ? to.startsWith('checker/store/') : rankOf(to) >= 0 && rankOf(to) <= rankOf(from)
 }
 

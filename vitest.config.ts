@@ -14,7 +14,24 @@ function hasRoom(folder: string): boolean {
   return bavail * bsize > 4 * 2 ** 30
 }
 
-const folders = ['core', 'io', 'checker', 'properties', 'models', 'tla', 'traces', 'histories', 'maelstrom', 'reports', 'api', 'cli', 'bench', 'docs', 'examples', 'released']
+const folders = [
+  'core',
+  'io',
+  'checker',
+  'properties',
+  'models',
+  'tla',
+  'traces',
+  'histories',
+  'maelstrom',
+  'reports',
+  'api',
+  'cli',
+  'bench',
+  'docs',
+  'examples',
+  'released',
+]
 const every = ['*.test.ts', `{${folders.join(',')}}/**/*.test.ts`]
 /** Tests whose names say that they take long, such as `catalogue.exhaustive.test.ts`, are left out of quick runs. */
 const slow = ['exhaustive', 'servers', 'browser'] as const

@@ -40,7 +40,10 @@ step('the package installs from its tarball, without a warning about itself', ()
 step('it holds the build, its sources, the manual, the examples and the licence, and nothing else', () => {
   const files = listFiles(installed)
   const strangers = files.filter(
-    (file) => !/^(?:dist|core|io|checker|properties|models|tla|traces|histories|maelstrom|reports|api|cli|docs|examples)\/|^(?:LICENSE|README\.md|package\.json)$/.test(file),
+    (file) =>
+      !/^(?:dist|core|io|checker|properties|models|tla|traces|histories|maelstrom|reports|api|cli|docs|examples)\/|^(?:LICENSE|README\.md|package\.json)$/.test(
+        file,
+      ),
   )
   expectNone('files that no user needs', [
     ...strangers,

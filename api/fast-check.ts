@@ -14,7 +14,6 @@ import fc from 'fast-check'
 import { type Model, type ProgramOptions, program, simulation, type TraceStep } from '../checker/index.ts'
 import { sortBy } from '../core/collections.ts'
 import { type OptionNames, optionsIn, requireOptions } from '../core/history-options.ts'
-import { type History, HistoryError, keyOf, operations, type Spec, type Value } from '../properties/index.ts'
 import { byDelays, type Choose } from '../histories/concurrent/concurrent-delays.ts'
 import { type ClientCall, ConcurrentProgram, replaced, smaller } from '../histories/concurrent/concurrent-program.ts'
 import {
@@ -26,8 +25,9 @@ import {
   type RunSteps,
 } from '../histories/concurrent/concurrent-run.ts'
 import { stepsText } from '../histories/concurrent/concurrent-text.ts'
-import { PathArbitrary } from '../traces/fast-check-paths.ts'
 import { type ConsistencyLevel, type ConsistencyOptions, consistency, consistencyOptionNames } from '../histories/verdicts/consistency.ts'
+import { type History, HistoryError, keyOf, operations, type Spec, type Value } from '../properties/index.ts'
+import { PathArbitrary } from '../traces/fast-check-paths.ts'
 
 export {
   type ClientCall,

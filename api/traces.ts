@@ -17,13 +17,21 @@ export { type ShowOptions, showReplay, showTrace } from '../traces/drawing/show.
 export { type JudgementOptions, type OperationsOptions, showJudgement, showOperations } from '../histories/drawing/show-history.ts'
 export { type IsolationTextOptions, isolationReason, showAnomalies, showIsolation } from '../histories/drawing/show-isolation.ts'
 export { type JudgedWorkload, showWorkload, type WorkloadTextOptions, workloadLevel } from '../histories/drawing/show-workload.ts'
-export { nanosecondsIn, type TimeUnit } from '../histories/formats/time-unit.ts'
 export { type Format, type FormatName, formats, listFormats } from '../histories/formats/formats.ts'
 export type { Ties } from '../histories/formats/polylin.ts'
 export type { SetAside } from '../histories/formats/text-source.ts'
+export { nanosecondsIn, type TimeUnit } from '../histories/formats/time-unit.ts'
 export { type WrittenFormat, writeHistory } from '../histories/formats/write.ts'
 export { fileChunks } from '../histories/reading/file-chunks.ts'
-export { type OpenHistory, openHistory, type ReadHistory, type ReadOptions, readHistory, readHistoryFile } from '../histories/reading/read.ts'
+export { type HistoryKind, historyKind } from '../histories/reading/history-kind.ts'
+export {
+  type OpenHistory,
+  openHistory,
+  type ReadHistory,
+  type ReadOptions,
+  readHistory,
+  readHistoryFile,
+} from '../histories/reading/read.ts'
 export {
   type ReadTransactions,
   type ReadTransactionsOptions,
@@ -31,7 +39,6 @@ export {
   readTransactionsFile,
   type TransactionModel,
 } from '../histories/reading/read-transactions.ts'
-export { type HistoryKind, historyKind } from '../histories/reading/history-kind.ts'
 export {
   type CallOptions,
   type RecordedCall,
@@ -60,10 +67,6 @@ export { type VerifyWorkloadOptions, verifyWorkloadFile, type WorkloadVerdict } 
 
 // Real systems: replays, random walks, logs, Maelstrom nodes
 
-export type { RealVerdict, RecordedRow, RecordedRun } from '../traces/document/recorded-run.ts'
-export { type Divergence, type FuzzOptions, type FuzzProgress, type FuzzResult, fuzz } from '../traces/fuzz/fuzz.ts'
-export { type ImplementationSpec, implementation, isTarget, type StepSeen } from '../traces/fuzz/implementation.ts'
-export { type FuzzTextOptions, showFuzz } from '../traces/fuzz/show-fuzz.ts'
 export { readSchedule, type ScheduleDocument, writeSchedule } from '../maelstrom/document.ts'
 export { strategies as maelstromStrategies } from '../maelstrom/explorer.ts'
 export {
@@ -76,6 +79,10 @@ export {
 } from '../maelstrom/maelstrom.ts'
 export { clocks as maelstromClocks } from '../maelstrom/program.ts'
 export { showMaelstrom } from '../maelstrom/show-maelstrom.ts'
+export type { RealVerdict, RecordedRow, RecordedRun } from '../traces/document/recorded-run.ts'
+export { type Divergence, type FuzzOptions, type FuzzProgress, type FuzzResult, fuzz } from '../traces/fuzz/fuzz.ts'
+export { type ImplementationSpec, implementation, isTarget, type StepSeen } from '../traces/fuzz/implementation.ts'
+export { type FuzzTextOptions, showFuzz } from '../traces/fuzz/show-fuzz.ts'
 export {
   type QuorumAnswer,
   type QuorumOperation,
@@ -108,11 +115,11 @@ export { writeFileAtomically } from '../io/whole-file.ts'
 
 // Old names.
 
-export type {
-  /** @deprecated use `ReplayedStep` */
-  ReplayedStep as TakenStep,
-} from '../traces/replay/scenario.ts'
 export {
   /** @deprecated use `writeFileAtomically` */
   writeFileAtomically as writeWhole,
 } from '../io/whole-file.ts'
+export type {
+  /** @deprecated use `ReplayedStep` */
+  ReplayedStep as TakenStep,
+} from '../traces/replay/scenario.ts'

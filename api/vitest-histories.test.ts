@@ -2,10 +2,10 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSy
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
-import { casRegister, type History, HistoryError, queue, register } from '../properties/index.ts'
 import { readHistoryFile } from '../histories/reading/read.ts'
 import { recorder } from '../histories/recording/recorder.ts'
 import { transactionRecorder } from '../histories/recording/transaction-recorder.ts'
+import { casRegister, type History, HistoryError, queue, register } from '../properties/index.ts'
 import './vitest.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'matchers-'))

@@ -2,8 +2,8 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
-import type { HistoryEvent, Value } from '../properties/index.ts'
 import { recorder } from '../histories/recording/recorder.ts'
+import type { HistoryEvent, Value } from '../properties/index.ts'
 import './vitest.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'workloads-'))

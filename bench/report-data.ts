@@ -2,19 +2,11 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { type ReportDocument, replay, traceReport, verdictReport, verifyFile, verifyTransactionsFile, writeHistory } from '../api/traces.ts'
 import { program, type State, simulation, type TraceStep } from '../checker/index.ts'
 import { seeded } from '../core/random.ts'
 import { raft } from '../models/index.ts'
 import { noProperty, pathDocument } from '../traces/document/path-document.ts'
-import {
-  type ReportDocument,
-  replay,
-  traceReport,
-  verdictReport,
-  verifyFile,
-  verifyTransactionsFile,
-  writeHistory,
-} from '../api/traces.ts'
 import { child } from './child.ts'
 import { historyEvents, historyWorkloads } from './history-workloads.ts'
 

@@ -4,10 +4,10 @@
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
+import { writeFileAtomically } from '../api/traces.ts'
 import type { Model } from '../checker/index.ts'
 import { models } from '../models/index.ts'
 import { type Change, type Smaller, smallerConstants } from '../models/testing/smaller-constants.ts'
-import { writeFileAtomically } from '../api/traces.ts'
 
 /** Of each search for a bug. */
 const limits = { maxStates: 20_000_000, timeMs: 600_000 }

@@ -1,7 +1,7 @@
 /** What a large search takes of the memory. */
 import { expect, it, vi } from 'vitest'
-import { CompiledStates } from './wasm/compiled-states.ts'
 import { cells, check, defineModel, ids } from './index.ts'
+import { CompiledStates } from './wasm/compiled-states.ts'
 
 it.each([
   ['as bits', 22, 1],

@@ -1,9 +1,9 @@
 /** The rules for options that are accepted but have no effect. Each such option gets a warning. */
 import { counted } from '../core/text/quantities.ts'
-import type { CheckOptions } from './strategies/check-options.ts'
 import type { Program } from './language/program.ts'
 import { livenessKinds } from './language/properties.ts'
 import type { CheckResult } from './search/result.ts'
+import type { CheckOptions } from './strategies/check-options.ts'
 import { canShareWalks } from './strategies/walk-batches.ts'
 import { blocks } from './strategies/walks.ts'
 

@@ -6,13 +6,13 @@ import { badModel, badOption } from '../core/errors.ts'
 import { canonicalKey, type Json, plain, sameJson } from '../core/json.ts'
 import { nearest } from '../core/names.ts'
 import { requireOptions } from '../core/options.ts'
+import { type Simulation, type State, simulation } from './interpreter/simulation.ts'
 import { kindOf } from './language/actions.ts'
 import type { Model } from './language/model.ts'
+import { checkOptionNames } from './language/options.ts'
 import { type Program, type ProgramOptions, program } from './language/program.ts'
 import type { Judgement } from './language/properties.ts'
 import type { FlatSlot } from './language/state.ts'
-import { checkOptionNames } from './language/options.ts'
-import { type Simulation, type State, simulation } from './interpreter/simulation.ts'
 
 /** For `on.step`. */
 export interface Refinement<V> {

@@ -5,7 +5,20 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 /** The top-level folders of the package's source, which `dist/` mirrors. */
-export const sourceFolders: readonly string[] = ['core', 'io', 'checker', 'properties', 'models', 'tla', 'traces', 'histories', 'maelstrom', 'reports', 'api', 'cli']
+export const sourceFolders: readonly string[] = [
+  'core',
+  'io',
+  'checker',
+  'properties',
+  'models',
+  'tla',
+  'traces',
+  'histories',
+  'maelstrom',
+  'reports',
+  'api',
+  'cli',
+]
 
 export function packageFolder(): string {
   let folder = dirname(fileURLToPath(import.meta.url))

@@ -5,12 +5,12 @@
 import { relative, sep } from 'node:path'
 import { framesOf } from '../checker/language/source-location.ts'
 import { isUserError, UserError } from '../core/errors.ts'
-import { blameAddressSpace } from './jobs/address-space.ts'
 import { exitStatus, type Io } from './io.ts'
+import { blameAddressSpace } from './jobs/address-space.ts'
 import { uncaught } from './loading/load-failure.ts'
+import { userFiles } from './loading/user-files.ts'
 import { packageFolder, sourceFolders } from './package.ts'
 import { failed } from './run.ts'
-import { userFiles } from './loading/user-files.ts'
 
 /** @returns sets the exit status, once a command has returned it */
 export function guardExit(io: Io): (status: number) => void {

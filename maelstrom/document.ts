@@ -1,8 +1,8 @@
 /** A schedule as a file: everything that a run needs but the program itself, and what went wrong. */
 import { z } from 'zod'
 import { UserError } from '../checker/index.ts'
-import type { Value } from '../properties/index.ts'
 import { plainText } from '../io/text-file.ts'
+import type { Value } from '../properties/index.ts'
 import type { ScheduleStep } from './schedule.ts'
 
 export interface ScheduleDocument {

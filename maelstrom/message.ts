@@ -2,10 +2,11 @@
  * The messages of Maelstrom's protocol: a node is a program that reads and writes them as lines of JSON. Source: Kingsbury, Maelstrom
  * (Jepsen), its protocol and its services.
  */
-import { isRecord, type Value } from '../properties/index.ts'
-import type { Integer } from '../properties/isolation/workloads/integer.ts'
+
 import { parseJson } from '../histories/formats/json.ts'
 import { showJson } from '../histories/formats/write.ts'
+import { isRecord, type Value } from '../properties/index.ts'
+import type { Integer } from '../properties/isolation/workloads/integer.ts'
 
 /** Only clients and services need these fields; between nodes a body may have any. */
 export interface Body {

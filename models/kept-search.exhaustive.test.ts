@@ -1,9 +1,9 @@
 /** Searches that are ended in the middle and gone on with: with the compiled loop, limits, violations of several kinds and liveness. */
 import { describe, expect, it } from 'vitest'
-import { tuning } from '../checker/wasm/tuning.ts'
 import { type CheckOptions, check, type Model } from '../checker/index.ts'
 import { checkInParts, foundIn, KeptSearch } from '../checker/testing/kept-search.ts'
 import { setForFile } from '../checker/testing/settings.ts'
+import { tuning } from '../checker/wasm/tuning.ts'
 import { chubby } from './chubby/chubby.ts'
 import { tokenRing } from './mutual-exclusion/token-ring.ts'
 import { raft } from './raft/raft.ts'

@@ -8,9 +8,9 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, write
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { recorder, transactionRecorder } from '../api/traces.ts'
 import { runCli } from '../cli/testing/io.ts'
 import { models } from '../models/index.ts'
-import { recorder, transactionRecorder } from '../api/traces.ts'
 import { type CommandRun, exportsOf, fieldsOf, namesOf, optionsOf, type Surface } from './surface.ts'
 
 const [version] = process.argv.slice(2)

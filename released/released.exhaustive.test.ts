@@ -38,18 +38,21 @@ describe.each(versions)('what %s served', (version) => {
     if (Object.keys(fields).length > 0) expect(lostFields(fields, fieldsOf(JSON.parse(ran.stdout)))).toEqual([])
   })
 
-  it.for(surface.checkpoints ?? [])('$directory resumes to the result of a new search, and is left unchanged', async ({ command, directory }) => {
-    const summarize = async (...more: string[]): Promise<unknown> => {
-      const { status, stdout, stderr } = await runCli([...command.split(' '), ...more, '--json'], { cwd })
-      const { verdict, distinct, generated, levels, violations } = JSON.parse(stdout || '{}')
-      return { status, stderr, verdict, distinct, generated, levels, violations }
-    }
-    const expected = await summarize()
-    expect(expected).toMatchObject({ stderr: '', verdict: expect.stringMatching(/holds|violated/) })
-    expect([await summarize('--resume', directory), await summarize('--resume', directory)]).toEqual([expected, expected])
-    for (const file of readdirSync(join(released, directory)))
-      expect(readFileSync(join(cwd, directory, file))).toEqual(readFileSync(join(released, directory, file)))
-  })
+  it.for(surface.checkpoints ?? [])(
+    '$directory resumes to the result of a new search, and is left unchanged',
+    async ({ command, directory }) => {
+      const summarize = async (...more: string[]): Promise<unknown> => {
+        const { status, stdout, stderr } = await runCli([...command.split(' '), ...more, '--json'], { cwd })
+        const { verdict, distinct, generated, levels, violations } = JSON.parse(stdout || '{}')
+        return { status, stderr, verdict, distinct, generated, levels, violations }
+      }
+      const expected = await summarize()
+      expect(expected).toMatchObject({ stderr: '', verdict: expect.stringMatching(/holds|violated/) })
+      expect([await summarize('--resume', directory), await summarize('--resume', directory)]).toEqual([expected, expected])
+      for (const file of readdirSync(join(released, directory)))
+        expect(readFileSync(join(cwd, directory, file))).toEqual(readFileSync(join(released, directory, file)))
+    },
+  )
 
   it.each(readdirSync(join(released, 'traces')))('the trace %s', async (trace) => {
     expect(await runCli(['replay', `traces/${trace}`], { cwd })).toMatchObject({ status: 1, stderr: '' })

@@ -15,12 +15,12 @@ import type { ReadModule } from './semantics/modules.ts'
 import type { Cells } from './semantics/store.ts'
 import { symmetryOf } from './semantics/symmetry.ts'
 import { Specification } from './specification.ts'
+import type { Way } from './subactions.ts'
 import { type ConfiguredValue, constantIn, type TlcConfiguration } from './syntax/configuration.ts'
 import type { Module } from './syntax/tree.ts'
 import { itfOf } from './values/itf.ts'
 import { tlcOf } from './values/tlc.ts'
 import { type Operand, textOf } from './values/value.ts'
-import type { Way } from './subactions.ts'
 
 type Given = number | boolean | string
 

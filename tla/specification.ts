@@ -2,7 +2,6 @@
 import type { Likeness } from '../checker/language/model.ts'
 import { UserError } from '../core/errors.ts'
 import { Actions } from './semantics/actions.ts'
-import { treatsAlike } from './semantics/static-symmetry.ts'
 import { type Alternative, alternativesOf } from './semantics/alternatives.ts'
 import { opened, openedInvariant } from './semantics/calls.ts'
 import { early, failure, type Go } from './semantics/code.ts'
@@ -12,12 +11,13 @@ import { partsOfInvariant } from './semantics/invariants.ts'
 import { stateOf, TlaMachine } from './semantics/machine.ts'
 import { Modules, type ReadModule } from './semantics/modules.ts'
 import type { Formula } from './semantics/scope.ts'
+import { treatsAlike } from './semantics/static-symmetry.ts'
 import { type Cells, Storage } from './semantics/store.ts'
 import { permutedIn } from './semantics/symmetry.ts'
+import { type Way, waysOf } from './subactions.ts'
 import type { TlcConfiguration } from './syntax/configuration.ts'
 import type { Expression, Module, SourcePlace } from './syntax/tree.ts'
 import { LazySet, ListedSet, type ModelValue, type Operand, sequence, type TlaValue } from './values/value.ts'
-import { type Way, waysOf } from './subactions.ts'
 
 type Promised = Extract<TemporalClaim, { kind: 'fair' | 'last' }>
 

@@ -9,10 +9,10 @@ import { type Judgement, requireJudgement, type StepProperty, wrongText } from '
 import type { SlotAccess } from '../language/slots.ts'
 import { type MemoContext, MemoizedFunction, MemoPolicy } from '../memo/memo.ts'
 import { Probes } from '../memo/projections.ts'
-import type { SlotValues } from './slot-values.ts'
-import type { StepFailure } from './step-checks.ts'
 import { type TrackedValues, Tracker } from '../memo/tracking.ts'
 import { Trie } from '../memo/trie.ts'
+import type { SlotValues } from './slot-values.ts'
+import type { StepFailure } from './step-checks.ts'
 
 interface WholeStepCheck {
   readonly property: string

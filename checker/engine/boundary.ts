@@ -1,7 +1,8 @@
 /** Which states a space keeps: those inside the boundary of the model, and those beyond it that violate a property which is also about them. */
-import { Judge } from './state-properties.ts'
-import type { Machine } from './machine.ts'
+
 import type { MemoizedFunction } from '../memo/memo.ts'
+import type { Machine } from './machine.ts'
+import { Judge } from './state-properties.ts'
 
 export class Boundary {
   readonly #inside: MemoizedFunction<boolean>

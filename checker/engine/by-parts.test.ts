@@ -4,9 +4,9 @@ import { check } from '../check.ts'
 import { defineModel } from '../define-model.ts'
 import type { Model } from '../language/model.ts'
 import { cells, ids } from '../language/slots.ts'
-import { setForFile } from '../testing/settings.ts'
 import { parting } from '../memo/lookup.ts'
 import { representing } from '../memo/representatives.ts'
+import { setForFile } from '../testing/settings.ts'
 
 setForFile(parting, { leaves: 1 })
 setForFile(representing, { from: 2, foundByParts: 0, partsPerRead: Infinity })

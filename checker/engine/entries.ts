@@ -3,12 +3,12 @@
  * what was read, so whatever is looked at here is added to that.
  */
 import { PairMap } from '../../core/pair-map.ts'
+import type { Recorded } from '../memo/tracking.ts'
+import { WholeSteps } from './action-properties.ts'
 import type { ActionInstance, ActionTable, Runtime } from './action-table.ts'
 import type { SuccessorEntry } from './lists.ts'
 import { changeDependsOn } from './operations.ts'
 import { StepChecks } from './step-checks.ts'
-import type { Recorded } from '../memo/tracking.ts'
-import { WholeSteps } from './action-properties.ts'
 
 /** What an instance does in a state. */
 export interface Enabled {

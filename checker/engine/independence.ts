@@ -7,11 +7,11 @@
 import type { Json } from '../../core/json.ts'
 import { hashPair } from '../../core/pair-table.ts'
 import { bagKind, fifoKind, setKind } from '../language/collections.ts'
+import type { Probes, ReadPart } from '../memo/projections.ts'
+import { type Recorded, sameRecord } from '../memo/tracking.ts'
 import type { Source } from './action-table.ts'
 import { affects, type EngineOperation, swap } from './operations.ts'
-import type { Probes, ReadPart } from '../memo/projections.ts'
 import type { SlotValues } from './slot-values.ts'
-import { type Recorded, sameRecord } from '../memo/tracking.ts'
 
 /** What an instance does for all states that agree on what it reads. */
 interface InstanceEffect {

@@ -5,10 +5,10 @@
  */
 import { isUserError } from '../../core/errors.ts'
 import { canonicalKey, type Json, sameJson } from '../../core/json.ts'
+import { initialStateOf, type Simulation, type State, simulation } from '../interpreter/simulation.ts'
 import { sorted } from '../language/collections.ts'
 import type { Program } from '../language/program.ts'
 import type { Renaming, Symmetry } from '../language/symmetry.ts'
-import { initialStateOf, type Simulation, type State, simulation } from '../interpreter/simulation.ts'
 import { transpose } from '../language/symmetry.ts'
 
 const sampleSize = 300

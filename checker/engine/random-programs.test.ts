@@ -12,10 +12,10 @@ import { canonicalKey, type Json } from '../../core/json.ts'
 import { effort } from '../../core/testing/effort.ts'
 import { check } from '../check.ts'
 import { defineModel } from '../define-model.ts'
+import { simulation } from '../interpreter/simulation.ts'
 import type { Model } from '../language/model.ts'
 import { program } from '../language/program.ts'
 import { anyOf, cell, cells, ids } from '../language/slots.ts'
-import { simulation } from '../interpreter/simulation.ts'
 
 const seed = Number(process.env['FUZZ_SEED'] ?? 2026)
 const numRuns = effort(60)

@@ -10,11 +10,11 @@ import { type AccumulatorKind, isCollection } from '../language/collections.ts'
 import type { StateShape } from '../language/state.ts'
 import type { DraftChange } from '../memo/drafts.ts'
 import { CollectionInterner, PlainInterner, TermInterner } from '../memo/interner.ts'
-import { affects, changesOf, type EngineOperation } from './operations.ts'
 import { TermPatch } from '../memo/patches.ts'
 import type { Query } from '../memo/projections.ts'
 import { TermTable } from '../memo/terms.ts'
 import { patchOperation, type TrackedValues } from '../memo/tracking.ts'
+import { affects, changesOf, type EngineOperation } from './operations.ts'
 
 interface KnownOperation extends EngineOperation {
   readonly family: number

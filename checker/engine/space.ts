@@ -3,11 +3,11 @@
  * over a state's transitions touches typed arrays only; the machine runs model code where it meets something new.
  */
 import { extended } from '../../core/growing-array.ts'
-import { Boundary } from './boundary.ts'
 import { StateLayout } from '../store/layout.ts'
+import { type States, StateTable } from '../store/tree-compressed-set.ts'
+import { Boundary } from './boundary.ts'
 import { entryHead } from './lists.ts'
 import type { Machine } from './machine.ts'
-import { type States, StateTable } from '../store/tree-compressed-set.ts'
 import type { ListPart } from './successors.ts'
 
 /** A successor that the boundary cuts off. */

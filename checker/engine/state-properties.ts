@@ -1,12 +1,12 @@
 /** Judges states by all `always` and `sometimes` properties at once, remembering the answer by what they read. */
 import type { Program } from '../language/program.ts'
 import { isLiveness, requireJudgement, wrongText } from '../language/properties.ts'
-import { grouped, togetherness } from '../memo/read-groups.ts'
 import type { Lookup } from '../memo/lookup.ts'
-import type { Machine } from './machine.ts'
 import { type MemoizedFunction, MemoPolicy } from '../memo/memo.ts'
+import { grouped, togetherness } from '../memo/read-groups.ts'
 import { Representatives } from '../memo/representatives.ts'
 import { Trie } from '../memo/trie.ts'
+import type { Machine } from './machine.ts'
 
 /** A violated `always` or a witnessed `sometimes`. */
 export interface StateFinding {

@@ -8,9 +8,9 @@ import type { Program } from '../language/program.ts'
 import { type Judgement, requireJudgement, type StepProperty, wrongText } from '../language/properties.ts'
 import { type MemoContext, MemoizedFunction, MemoPolicy } from '../memo/memo.ts'
 import { Probes } from '../memo/projections.ts'
-import type { SlotValues } from './slot-values.ts'
 import { type TrackedValues, Tracker } from '../memo/tracking.ts'
 import { Trie } from '../memo/trie.ts'
+import type { SlotValues } from './slot-values.ts'
 
 export interface StepFailure {
   readonly property: string

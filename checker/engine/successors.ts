@@ -4,15 +4,16 @@
  * Sources: transition caching on dependency matrices (Blom, van de Pol & Weber, LTSmin, CAV 2010); here the matrix is
  * observed while the functions run instead of being declared.
  */
-import type { ActionTable, Runtime, Source } from './action-table.ts'
-import { type Enabled, Entries } from './entries.ts'
-import { grouped, groupedAlike, togetherness } from '../memo/read-groups.ts'
-import { IdleParts } from './disabled-groups.ts'
-import { Independence } from './independence.ts'
-import { SuccessorLists } from './lists.ts'
+
 import type { Lookup } from '../memo/lookup.ts'
 import { MemoPolicy } from '../memo/memo.ts'
+import { grouped, groupedAlike, togetherness } from '../memo/read-groups.ts'
 import { Trie, wholeSlots } from '../memo/trie.ts'
+import type { ActionTable, Runtime, Source } from './action-table.ts'
+import { IdleParts } from './disabled-groups.ts'
+import { type Enabled, Entries } from './entries.ts'
+import { Independence } from './independence.ts'
+import { SuccessorLists } from './lists.ts'
 
 /**
  * Neighbours in the model's order whose successors are found together. Members of one process depend on little more than its own slots, and

@@ -8,8 +8,8 @@ import { sameJson } from '../../core/json.ts'
 import type { FairUnit, ProgramAction } from '../language/actions.ts'
 import { fairUnit } from '../language/fairness.ts'
 import { isLiveness, type LivenessProperty } from '../language/properties.ts'
-import type { Finding, Simulation, State } from './simulation.ts'
 import type { TraceStep } from '../language/trace.ts'
+import type { Finding, Simulation, State } from './simulation.ts'
 
 /** An execution that repeats its end. */
 export interface LassoRun {

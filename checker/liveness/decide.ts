@@ -13,8 +13,8 @@
  * the space outside is one more state in which an execution may stop and that satisfies nothing.
  */
 import { isOutOfMemory } from '../../core/budget.ts'
-import type { MemoizedFunction } from '../memo/memo.ts'
 import { isLiveness, type LivenessKind, type LivenessProperty, requireJudgement, type StepProperty } from '../language/properties.ts'
+import type { MemoizedFunction } from '../memo/memo.ts'
 import type { Limit, Progress } from '../search/result.ts'
 import type { Exploration, Search } from '../search/search.ts'
 import { fairComponents } from './fair-components.ts'

@@ -1,10 +1,10 @@
 /** A lasso as a trace, run once more in the plain simulation, which verifies it and tells in words what is wrong. */
 import { UserError } from '../../core/errors.ts'
 import { judgeLasso } from '../interpreter/check-lasso.ts'
-import type { Search } from '../search/search.ts'
-import { type How, record, stepOf } from '../search/traces.ts'
 import { initialStateOf, type State, simulation } from '../interpreter/simulation.ts'
 import type { Trace } from '../language/trace.ts'
+import type { Search } from '../search/search.ts'
+import { type How, record, stepOf } from '../search/traces.ts'
 import type { Lasso } from './decide.ts'
 
 export function lassoTrace(lasso: Lasso, search: Search, how: How): Trace {

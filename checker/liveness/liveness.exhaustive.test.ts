@@ -8,16 +8,16 @@ import { effort } from '../../core/testing/effort.ts'
 import { check } from '../check.ts'
 import { defineModel } from '../define-model.ts'
 import { judgeLasso } from '../interpreter/check-lasso.ts'
+import { type Simulation, type State, simulation } from '../interpreter/simulation.ts'
 import type { Fairness } from '../language/actions.ts'
 import type { FairCondition } from '../language/fairness.ts'
 import type { Model } from '../language/model.ts'
 import { program } from '../language/program.ts'
 import type { LivenessProperty, PropertyBuilder } from '../language/properties.ts'
 import { anyOf, cell } from '../language/slots.ts'
-import { type Simulation, type State, simulation } from '../interpreter/simulation.ts'
+import type { Trace } from '../language/trace.ts'
 import { brokenBy, hasFairExecution, type PlainSpace, plainSpace } from '../testing/liveness-by-definition.ts'
 import { randomLivenessModel } from '../testing/random-model.ts'
-import type { Trace } from '../language/trace.ts'
 
 const seed = Number(process.env['FUZZ_SEED'] ?? 2026)
 const numRuns = effort(120)

@@ -4,10 +4,10 @@
  */
 import { invariant } from '../../core/invariant.ts'
 import { Space } from '../engine/space.ts'
+import type { Trace } from '../language/trace.ts'
 import type { Limit, Progress } from '../search/result.ts'
 import { type Exploration, PerState, type Search } from '../search/search.ts'
 import type { How } from '../search/traces.ts'
-import type { Trace } from '../language/trace.ts'
 import { decideLiveness } from './decide.ts'
 import { lassoTrace } from './lasso-trace.ts'
 

@@ -3,10 +3,10 @@ import { describe, expect, it } from 'vitest'
 import { canonicalKey, type Json } from '../../core/json.ts'
 import { check } from '../check.ts'
 import { defineModel } from '../define-model.ts'
+import { simulation } from '../interpreter/simulation.ts'
 import type { Model } from '../language/model.ts'
 import { program } from '../language/program.ts'
 import { anyOf, bag, cell } from '../language/slots.ts'
-import { simulation } from '../interpreter/simulation.ts'
 
 interface Node {
   a: { x: number; list: number[] }

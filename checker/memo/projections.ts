@@ -8,8 +8,8 @@ import { GrowingArray } from '../../core/growing-array.ts'
 import { canonicalKey, type Json } from '../../core/json.ts'
 import { Occurrences } from '../../core/occurrences.ts'
 import type { DraftChange } from './drafts.ts'
-import { TermPatch } from './patches.ts'
 import { Sheet } from './int-matrix.ts'
+import { TermPatch } from './patches.ts'
 import { noTerm, type TermTable } from './terms.ts'
 
 export type ReadPart =

@@ -2,10 +2,10 @@
 import { describe, expect, it } from 'vitest'
 import { isUserError } from '../../core/errors.ts'
 import { check } from '../check.ts'
-import type { CheckOptions } from '../strategies/check-options.ts'
 import { defineModel } from '../define-model.ts'
 import { anyOf, bag, cell, cells, fifo, ids, set } from '../language/slots.ts'
 import type { StateDraft, StateView } from '../language/state.ts'
+import type { CheckOptions } from '../strategies/check-options.ts'
 
 const layout = () => ({
   n: cell<unknown>(0),

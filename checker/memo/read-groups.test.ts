@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import { check } from '../check.ts'
 import { defineModel } from '../define-model.ts'
+import { Machine } from '../engine/machine.ts'
+import { Space } from '../engine/space.ts'
 import { program } from '../language/program.ts'
 import { cells, ids } from '../language/slots.ts'
 import { grouped, groupedAlike } from './read-groups.ts'
-import { Machine } from '../engine/machine.ts'
-import { Space } from '../engine/space.ts'
 
 describe('what is remembered together', () => {
   const slots = [[0], [0, 1], [2], [1], [0, 1, 2]].map((all) => new Set(all))

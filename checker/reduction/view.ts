@@ -1,11 +1,11 @@
 /** What a model says that states are alike by, as the form of a state: a number for each part of it. */
 import { badModel } from '../../core/errors.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
-import type { Likeness } from '../language/model.ts'
 import type { Boundary } from '../engine/boundary.ts'
+import type { Machine } from '../engine/machine.ts'
+import type { Likeness } from '../language/model.ts'
 import type { Forms } from '../store/canonical-set.ts'
 import { StateLayout } from '../store/layout.ts'
-import type { Machine } from '../engine/machine.ts'
 
 /** Numbers what a part is in states. */
 interface Part {

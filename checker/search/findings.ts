@@ -1,6 +1,7 @@
 /** What a search has found: violations and witnesses, each with enough to rebuild its trace. */
-import type { StateFinding } from '../engine/state-properties.ts'
+
 import type { Space } from '../engine/space.ts'
+import type { StateFinding } from '../engine/state-properties.ts'
 import { deadlockProperty } from '../language/program.ts'
 import type { PropertyKind, Trace } from '../language/trace.ts'
 

@@ -1,9 +1,9 @@
 /** A table of forms whose states are kept elsewhere, such as on a disk. The forms are not kept at all: where one is needed, it is made anew from its state. */
 import { type Forms, FormTable } from './canonical-set.ts'
-import type { KeptIndex } from './fingerprint-index.ts'
-import { KeptPages } from './page-cache.ts'
 import { KeptTable, type StateStore } from './disk-set.ts'
+import type { KeptIndex } from './fingerprint-index.ts'
 import type { StateLayout } from './layout.ts'
+import { KeptPages } from './page-cache.ts'
 import { copyStates, type StateList, type States } from './tree-compressed-set.ts'
 
 export class KeptFormTable extends FormTable {

@@ -3,12 +3,12 @@
  * the compiled loop expands them, as far as it can.
  */
 import { isOutOfMemory } from '../../core/budget.ts'
-import { GrowthWatch } from './growth.ts'
 import type { Limit } from '../search/result.ts'
-import { JournalRecorder } from './checkpointer.ts'
-import { statesExpected } from './size-estimate.ts'
-import { RandomPaths } from './knuth-estimator.ts'
 import { judgeSteps, judgeTerminal, PerState, ProgressTimer, progressOf, type Search, type SearchRun } from '../search/search.ts'
+import { JournalRecorder } from './checkpointer.ts'
+import { GrowthWatch } from './growth.ts'
+import { RandomPaths } from './knuth-estimator.ts'
+import { statesExpected } from './size-estimate.ts'
 import { StateKeeper } from './storage-policy.ts'
 
 export function* bfs(search: Search): SearchRun {

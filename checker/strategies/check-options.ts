@@ -1,10 +1,10 @@
 /** Options accepted by `check` and `explore`. */
 
-import type { ProgramOptions } from '../language/program.ts'
 import type { checkOptionNames, programOptionNames } from '../language/options.ts'
+import type { ProgramOptions } from '../language/program.ts'
+import type { Strategy } from '../language/trace.ts'
 import type { Journal } from '../search/checkpoint.ts'
 import type { SharedWalks } from './walks.ts'
-import type { Strategy } from '../language/trace.ts'
 
 export interface CheckOptions extends ProgramOptions {
   /** `bfs` (the default) finds shortest counterexamples; `random` walks uniformly; `pct` walks by random priorities. */

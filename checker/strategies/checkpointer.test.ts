@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
-import { tuning } from '../wasm/tuning.ts'
 import { check, type Model } from '../index.ts'
 import { checkInParts, foundIn, KeptSearch } from '../testing/kept-search.ts'
 import { pinnedModels } from '../testing/pinned-models.ts'
 import { setForTest } from '../testing/settings.ts'
+import { tuning } from '../wasm/tuning.ts'
 
 describe('a search that was ended', () => {
   it.each(Object.entries(pinnedModels))('goes on to the same result where the model %s', (_, model) => {

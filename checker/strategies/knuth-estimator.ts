@@ -7,8 +7,8 @@ import { canonicalKey } from '../../core/json.ts'
 import { type Random, seeded } from '../../core/random.ts'
 import type { Space } from '../engine/space.ts'
 import { type Simulation, type State, simulation } from '../interpreter/simulation.ts'
-import { isEndInSight } from './size-estimate.ts'
 import type { SearchLimits } from '../search/search.ts'
+import { isEndInSight } from './size-estimate.ts'
 
 /** After how many seconds a search takes paths, and for how much of its time. Tests change these. */
 export const sampling: { after: number; share: number } = { after: 10, share: 0.01 }

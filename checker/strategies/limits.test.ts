@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import { isUserError } from '../../core/errors.ts'
 import { check, explore } from '../check.ts'
-import type { CheckOptions } from './check-options.ts'
 import { defineModel } from '../define-model.ts'
 import type { Model } from '../language/model.ts'
 import { anyOf, cell, cells, ids } from '../language/slots.ts'
 import type { CheckResult } from '../search/result.ts'
+import type { CheckOptions } from './check-options.ts'
 
 /** About a million states, none bad but those where the first is `bad`. */
 const large = (bad = -1): Model =>

@@ -6,8 +6,8 @@ import { getHeapStatistics } from 'node:v8'
 import { Budget } from '../../core/budget.ts'
 import { clock } from '../../core/clock.ts'
 import { UserError } from '../../core/errors.ts'
-import type { CheckOptions } from './check-options.ts'
 import type { SearchLimits } from '../search/search.ts'
+import type { CheckOptions } from './check-options.ts'
 
 /** @throws UserError `bad-option` */
 export function limits(options: CheckOptions): SearchLimits {

@@ -2,10 +2,10 @@
 import { afterEach, expect, it, vi } from 'vitest'
 import { LimitReached } from '../../core/budget.ts'
 import { check } from '../check.ts'
-import { tuning } from '../wasm/tuning.ts'
 import { cell, cells, defineModel, ids } from '../index.ts'
 import { byIndex, KeptSearch } from '../testing/kept-search.ts'
 import { setForTest } from '../testing/settings.ts'
+import { tuning } from '../wasm/tuning.ts'
 import * as limiting from './limits.ts'
 
 const { limits } = limiting

@@ -2,12 +2,12 @@
 
 import { firstWhere } from '../../core/bisect.ts'
 import { invariant } from '../../core/invariant.ts'
-import type { StateStore } from '../store/disk-set.ts'
-import type { StateLayout } from '../store/layout.ts'
 import type { Space } from '../engine/space.ts'
 import type { JournalStates, JournalStore } from '../search/checkpoint.ts'
-import { Repacking } from '../store/repacking.ts'
 import type { PerState } from '../search/search.ts'
+import type { StateStore } from '../store/disk-set.ts'
+import type { StateLayout } from '../store/layout.ts'
+import { Repacking } from '../store/repacking.ts'
 
 /** As many states are handed over at once. */
 const sliceStates = 2 ** 16

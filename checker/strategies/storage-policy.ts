@@ -2,16 +2,17 @@
  * Where a breadth-first search keeps its states. They begin in a table in JavaScript, and are handed to the compiled loop once that pays. With a journal
  * that can be read back, they leave the memory: at once for one thread, and for several when they have grown too many to share.
  */
-import { type CompiledCheck, CompiledSearch } from '../wasm/compiled-search.ts'
-import { workersWithin } from '../wasm/worker-pool.ts'
-import { KeptStates } from '../wasm/external-set.ts'
-import { tuning } from '../wasm/tuning.ts'
+
+import type { PerState, Search } from '../search/search.ts'
 import { isKept } from '../store/disk-canonical-set.ts'
 import { KeptTable } from '../store/disk-set.ts'
 import { StateTable } from '../store/tree-compressed-set.ts'
-import { HeldStates } from './memory-block-store.ts'
+import { type CompiledCheck, CompiledSearch } from '../wasm/compiled-search.ts'
+import { KeptStates } from '../wasm/external-set.ts'
+import { tuning } from '../wasm/tuning.ts'
+import { workersWithin } from '../wasm/worker-pool.ts'
 import { canLeaveStates } from './checkpointer.ts'
-import type { PerState, Search } from '../search/search.ts'
+import { HeldStates } from './memory-block-store.ts'
 import { StateBlocks } from './state-blocks.ts'
 
 /** The words of a state for which `tuning.windowStates` is meant. */

@@ -4,14 +4,14 @@
  */
 
 import { sortBy } from '../../core/collections.ts'
-import type { CheckOptions } from './check-options.ts'
 import { Space } from '../engine/space.ts'
 import type { Program } from '../language/program.ts'
 import { isLiveness } from '../language/properties.ts'
-import type { Progress } from '../search/result.ts'
 import { Findings } from '../search/findings.ts'
+import type { Progress } from '../search/result.ts'
 import type { Search } from '../search/search.ts'
 import { type How, traceOf } from '../search/traces.ts'
+import type { CheckOptions } from './check-options.ts'
 import type { SharedWalks, WalkShare } from './walks.ts'
 import { blocks, type WalkExploration } from './walks.ts'
 

@@ -1,7 +1,6 @@
 /** Random walks, uniform and by priorities: reproducible, honest, and as likely to find a bug as they promise. */
 import { describe, expect, it } from 'vitest'
 import { check } from '../check.ts'
-import type { CheckOptions } from './check-options.ts'
 import { defineModel } from '../define-model.ts'
 import type { Model } from '../language/model.ts'
 import { network } from '../language/network.ts'
@@ -9,6 +8,7 @@ import { program } from '../language/program.ts'
 import { cell, cells, fifo, ids } from '../language/slots.ts'
 import type { CheckResult } from '../search/result.ts'
 import { replay } from '../testing/replay.ts'
+import type { CheckOptions } from './check-options.ts'
 
 const wandering: Model = defineModel({
   name: 'wandering',

@@ -4,8 +4,8 @@
  */
 import fc from 'fast-check'
 import { canonicalKey, type Json } from '../../core/json.ts'
-import type { Program } from '../language/program.ts'
 import type { State } from '../interpreter/simulation.ts'
+import type { Program } from '../language/program.ts'
 import { type Code, code, oneOf, text } from './random-code.ts'
 import { compile, type RandomModel } from './random-model.ts'
 

@@ -3,8 +3,8 @@
  * canonical JSON, and every function of the model runs for every state. The engine must agree with it on everything.
  */
 import { canonicalKey } from '../../core/json.ts'
-import { type Program, requireInitial } from '../language/program.ts'
 import { type Finding, type State, simulation } from '../interpreter/simulation.ts'
+import { type Program, requireInitial } from '../language/program.ts'
 
 export interface ReferenceResult {
   readonly states: ReadonlyMap<string, State>

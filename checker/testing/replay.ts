@@ -1,7 +1,7 @@
 /** Replays a trace in the plain simulation, which shares nothing with the engine that found it. */
 import { canonicalKey } from '../../core/json.ts'
-import type { Program } from '../language/program.ts'
 import { type Finding, type Simulation, type State, simulation } from '../interpreter/simulation.ts'
+import type { Program } from '../language/program.ts'
 import type { Trace } from '../language/trace.ts'
 
 export interface Replayed {

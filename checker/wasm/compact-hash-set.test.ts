@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { seeded } from '../../core/random.ts'
-import { setForTest } from '../testing/settings.ts'
 import { StateLayout } from '../store/layout.ts'
+import { setForTest } from '../testing/settings.ts'
 import { Buckets } from './compact-hash-set.ts'
 import { tuning } from './tuning.ts'
 

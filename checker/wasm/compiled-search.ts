@@ -8,22 +8,22 @@
  * that changes nothing.
  */
 import { invariant } from '../../core/invariant.ts'
+import { outside, type Space } from '../engine/space.ts'
+import type { KeptOrbits } from '../reduction/symmetry/reduction.ts'
 import { isKept } from '../store/disk-canonical-set.ts'
 import type { ByteQueue, StateStore } from '../store/disk-set.ts'
 import { StateLayout } from '../store/layout.ts'
-import { outside, type Space } from '../engine/space.ts'
 import type { States } from '../store/tree-compressed-set.ts'
-import type { KeptOrbits } from '../reduction/symmetry/reduction.ts'
+import { Pace } from './backoff.ts'
 import { CompiledStates, LoopStates } from './compiled-states.ts'
-import { Helpers, placesEach, type RoundsReport } from './worker-pool.ts'
 import { type KeptOptions, KeptStates } from './external-set.ts'
-import { Knowledge, type StateCheck } from './transition-cache.ts'
 import { candidatesMax, roundBytes } from './memory.ts'
 import type { EngineQuestions } from './module.ts'
-import { Pace } from './backoff.ts'
 import { QueuedSleepSets } from './queued-sleep-sets.ts'
 import { HeldSleepSets, type SleepSets } from './sleep-sets.ts'
+import { Knowledge, type StateCheck } from './transition-cache.ts'
 import { tuning } from './tuning.ts'
+import { Helpers, placesEach, type RoundsReport } from './worker-pool.ts'
 
 export interface CompiledCheck extends StateCheck {
   /** Where the states are to stay instead of in memory, if they are. */

@@ -3,11 +3,11 @@
  * all states what tells that it is known (`kept-keys.ts`). In a search by symmetry, that is the form of its orbit.
  */
 
-import { KeptIndex } from '../store/fingerprint-index.ts'
+import type { KeptOrbits } from '../reduction/symmetry/reduction.ts'
 import { KeptTable, type StateStore } from '../store/disk-set.ts'
+import { KeptIndex } from '../store/fingerprint-index.ts'
 import type { StateLayout } from '../store/layout.ts'
 import { copyStates, type States, StateTable } from '../store/tree-compressed-set.ts'
-import type { KeptOrbits } from '../reduction/symmetry/reduction.ts'
 import { Buckets } from './compact-hash-set.ts'
 import { LoopStates } from './compiled-states.ts'
 import { ImageTables } from './image-tables.ts'

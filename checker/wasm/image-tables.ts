@@ -1,6 +1,7 @@
 /** The tables by which the compiled loop finds the form of an orbit (`assembly/forms.ts`). A row is filled when the loop first asks for it. */
-import type { StateLayout } from '../store/layout.ts'
+
 import type { Images } from '../reduction/symmetry/images.ts'
+import type { StateLayout } from '../store/layout.ts'
 import type { KeptExports } from './module.ts'
 
 /** Slots with few values share a piece, as long as its rows stay in the processor's caches. */

@@ -3,8 +3,8 @@
  * takes no more memory for wide keys than for narrow ones, but reads from the store.
  */
 import { invariant } from '../../core/invariant.ts'
-import { KeptIndex } from '../store/fingerprint-index.ts'
 import type { StateStore } from '../store/disk-set.ts'
+import { KeptIndex } from '../store/fingerprint-index.ts'
 import type { StateLayout } from '../store/layout.ts'
 import { Buckets } from './compact-hash-set.ts'
 import { type CompiledMemory, candidatesMax, type KeptPlaces, roundBytes } from './memory.ts'

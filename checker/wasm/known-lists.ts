@@ -1,7 +1,7 @@
 /** The machine's lists of successors in the memory of the compiled loop, as `LIST` in `assembly/places.ts` says, and how often each was the answer. */
 import { hashPair } from '../../core/pair-table.ts'
-import type { StateLayout } from '../store/layout.ts'
 import { entryHead, type SuccessorLists } from '../engine/lists.ts'
+import type { StateLayout } from '../store/layout.ts'
 import type { KnownOutcomes } from './independence-matrix.ts'
 import { type CompiledMemory, line } from './memory.ts'
 

@@ -2,8 +2,9 @@
  * What a function of the model gives, by the parts of the state that it reads: many more states agree on these than on whole slots. For each part, a table
  * tells the number of its value by the value of the slot; these numbers stand side by side in a key.
  */
-import type { StateLayout } from '../store/layout.ts'
+
 import type { Probes } from '../memo/projections.ts'
+import type { StateLayout } from '../store/layout.ts'
 import { HashTable } from './hash-table.ts'
 import type { CompiledMemory } from './memory.ts'
 

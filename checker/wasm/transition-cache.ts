@@ -6,14 +6,15 @@
  * Most answers are written before V8 has optimized anything, while other threads wait for them. So this, and the maps and lists that it writes, go by
  * plain loops where that saves making arrays and closures.
  */
-import type { Judge, StateFinding } from '../engine/state-properties.ts'
-import type { MemoizedFunction } from '../memo/memo.ts'
+
 import type { Space } from '../engine/space.ts'
+import type { Judge, StateFinding } from '../engine/state-properties.ts'
 import type { ListPart } from '../engine/successors.ts'
+import type { MemoizedFunction } from '../memo/memo.ts'
 import type { LoopStates } from './compiled-states.ts'
 import { HashTable } from './hash-table.ts'
-import { countersApart, KnownLists } from './known-lists.ts'
 import { KnownOutcomes } from './independence-matrix.ts'
+import { countersApart, KnownLists } from './known-lists.ts'
 import { KnownVerdicts } from './known-verdicts.ts'
 import { MaskedMap } from './masked-map.ts'
 import { KnownFull, line } from './memory.ts'

@@ -7,10 +7,10 @@ import { clock } from '../../core/clock.ts'
 import { clamp } from '../../core/collections.ts'
 import { inlineAsUsual } from '../../core/inlining.ts'
 import { invariant } from '../../core/invariant.ts'
+import type { SharedRun } from './backoff.ts'
 import type { CompiledStates } from './compiled-states.ts'
 import { candidatesMax, placeBytes } from './memory.ts'
 import { type EngineQuestions, type IndexWork, instantiate, moduleFor, type SharedExports } from './module.ts'
-import type { SharedRun } from './backoff.ts'
 import { tuning } from './tuning.ts'
 
 const workersMax = 64

@@ -5,8 +5,8 @@ import { deadlockProperty, initialValues } from '../../checker/language/program.
 import { pick } from '../../core/collections.ts'
 import { canonicalKey, sameJson } from '../../core/json.ts'
 import { visible } from '../../core/text/text.ts'
-import type { CheckRequest } from '../output/reproduce.ts'
 import { differences, type Edition } from '../loading/source-digests.ts'
+import type { CheckRequest } from '../output/reproduce.ts'
 
 export interface SearchIdentity {
   readonly model: string

@@ -4,15 +4,15 @@ import { type CellCheck, type Model, requireTables, type TableResult, type Verdi
 import { countBy } from '../../core/collections.ts'
 import { UserError } from '../../core/errors.ts'
 import { plural } from '../../core/text/quantities.ts'
-import { requireWritableFolder } from '../output/files.ts'
 import { exitStatus, type Io, printingTo } from '../io.ts'
-import { judgeTables, type Spreading } from './run-tables.ts'
 import { type LoadedModel, loadModel } from '../loading/load-model.ts'
+import { requireWritableFolder } from '../output/files.ts'
 import { progressBeside } from '../output/progress.ts'
 import { type CheckRequest, quoted, reproduceCommand } from '../output/reproduce.ts'
 import { tableMarkdown, tableText } from '../output/table-text.ts'
-import { type Saved, saveTrace } from './trace-file.ts'
 import { warningsText } from '../output/warnings.ts'
+import { judgeTables, type Spreading } from './run-tables.ts'
+import { type Saved, saveTrace } from './trace-file.ts'
 
 /** How to print: as text by default. */
 export interface TableFormat {

@@ -4,12 +4,12 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
+import { readTrace } from '../../api/traces.ts'
 import { program } from '../../checker/index.ts'
 import { raft, tokenRing } from '../../models/index.ts'
 import type { TraceAnswer } from '../../reports/explorer/api.ts'
 import { ExplorerSession } from '../../reports/explorer/session.ts'
 import { ask } from '../../reports/explorer/testing/asking.ts'
-import { readTrace } from '../../api/traces.ts'
 import { runCli } from '../testing/io.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'counterpoint-explore-'))

@@ -1,19 +1,19 @@
 /** `counterpoint explore`: walks the state space of a model in a browser. */
 import { join } from 'node:path'
+import type { TraceDocument } from '../../api/traces.ts'
 import { program } from '../../checker/index.ts'
 import { findIneffectiveOptions } from '../../checker/option-warnings.ts'
 import { UserError } from '../../core/errors.ts'
 import { openBrowser, startExplorer } from '../../reports/explorer/index.ts'
-import type { TraceDocument } from '../../api/traces.ts'
-import { assigned, type Command, collect } from './command.ts'
-import { withConfiguration } from './configuration.ts'
-import { requireWritableFolder } from '../output/files.ts'
 import { exitStatus, type Io, printingTo } from '../io.ts'
 import { loadModel } from '../loading/load-model.ts'
-import { whole } from '../quantities.ts'
+import { requireWritableFolder } from '../output/files.ts'
 import { commandText, modelOptions, quoted } from '../output/reproduce.ts'
-import { freeName, saveTrace } from './trace-file.ts'
 import { warningsText } from '../output/warnings.ts'
+import { whole } from '../quantities.ts'
+import { assigned, type Command, collect } from './command.ts'
+import { withConfiguration } from './configuration.ts'
+import { freeName, saveTrace } from './trace-file.ts'
 
 interface Flags {
   readonly set?: readonly string[]

@@ -1,19 +1,20 @@
 /** `counterpoint fuzz`: takes random walks of a model on an implementation, and compares the outcome of every step with the model. */
+
+import { type FuzzProgress, type FuzzResult, fuzz, showFuzz, targets } from '../../api/traces.ts'
 import { UserError } from '../../core/errors.ts'
 import { counted, plural } from '../../core/text/quantities.ts'
-import { type FuzzProgress, type FuzzResult, fuzz, showFuzz, targets } from '../../api/traces.ts'
-import { assigned, type Command, collect } from './command.ts'
-import { withConfiguration } from './configuration.ts'
-import { besideFiles, type OutputFile, requireOutputs } from '../output/files.ts'
 import { exitStatus, type Io, printingTo } from '../io.ts'
 import { loadModel, looksLikeFile } from '../loading/load-model.ts'
-import { whole } from '../quantities.ts'
-import { targetOptions } from './replay-on.ts'
+import { besideFiles, type OutputFile, requireOutputs } from '../output/files.ts'
 import { type CommandOption, commandText } from '../output/reproduce.ts'
-import { targetOf } from './target-of.ts'
-import { saveTrace } from './trace-file.ts'
 import { warningsText } from '../output/warnings.ts'
 import { watched } from '../output/with-progress.ts'
+import { whole } from '../quantities.ts'
+import { assigned, type Command, collect } from './command.ts'
+import { withConfiguration } from './configuration.ts'
+import { targetOptions } from './replay-on.ts'
+import { targetOf } from './target-of.ts'
+import { saveTrace } from './trace-file.ts'
 
 interface Flags {
   readonly on?: string

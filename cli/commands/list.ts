@@ -1,14 +1,22 @@
 /** `counterpoint list`: what there is to check. */
-import { type Bug, type ConstantInfo, describeConstants, type Model, type PropertyKind, program, requireTables } from '../../checker/index.ts'
+import {
+  type Bug,
+  type ConstantInfo,
+  describeConstants,
+  type Model,
+  type PropertyKind,
+  program,
+  requireTables,
+} from '../../checker/index.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { printed, type StyledText, span, textWidth, visible, wrap } from '../../core/text/text.ts'
 import { models } from '../../models/index.ts'
 import { mentions, modelsCalled, themes } from '../../models/themes.ts'
-import type { Command } from './command.ts'
-import { withConfiguration } from './configuration.ts'
 import { exitStatus, type Printing, printingTo } from '../io.ts'
 import { loadModel, looksLikeFile } from '../loading/load-model.ts'
 import { titleOf } from '../output/summary.ts'
+import type { Command } from './command.ts'
+import { withConfiguration } from './configuration.ts'
 
 interface Described {
   readonly name: string

@@ -1,6 +1,5 @@
 /** `counterpoint maelstrom`: runs programs that speak Maelstrom's protocol under many schedules. */
 import { Option } from 'commander'
-import { UserError } from '../../core/errors.ts'
 import {
   jsonText,
   type MaelstromOptions,
@@ -14,13 +13,14 @@ import {
   showMaelstrom,
   writeSchedule,
 } from '../../api/traces.ts'
-import type { Command } from './command.ts'
-import { besideFiles, type InputFile, type OutputFile, readText, requireOutputs, saveText } from '../output/files.ts'
+import { UserError } from '../../core/errors.ts'
 import { exitStatus, type Io, printingTo } from '../io.ts'
-import { duration, whole } from '../quantities.ts'
+import { besideFiles, type InputFile, type OutputFile, readText, requireOutputs, saveText } from '../output/files.ts'
 import { quoted } from '../output/reproduce.ts'
 import { warningsText } from '../output/warnings.ts'
 import { watched } from '../output/with-progress.ts'
+import { duration, whole } from '../quantities.ts'
+import type { Command } from './command.ts'
 
 interface Flags {
   readonly bin?: string

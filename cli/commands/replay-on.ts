@@ -1,10 +1,5 @@
 /** `counterpoint replay --on`: takes the steps of a trace on a real system. */
 import { dirname, resolve } from 'node:path'
-import { countBy } from '../../core/collections.ts'
-import { isUserError, thrownText, UserError } from '../../core/errors.ts'
-import { redactUrl } from '../../core/redact.ts'
-import { counted, plural } from '../../core/text/quantities.ts'
-import { walkOn } from '../../traces/fuzz/walked-target.ts'
 import {
   ReadyTarget,
   type RealRun,
@@ -22,16 +17,21 @@ import {
   traceReport,
   writeHistory,
 } from '../../api/traces.ts'
-import { besideFiles, type OutputFile, requireOutputs, saveText } from '../output/files.ts'
+import { countBy } from '../../core/collections.ts'
+import { isUserError, thrownText, UserError } from '../../core/errors.ts'
+import { redactUrl } from '../../core/redact.ts'
+import { counted, plural } from '../../core/text/quantities.ts'
+import { walkOn } from '../../traces/fuzz/walked-target.ts'
 import { interruptible } from '../interrupt.ts'
 import { exitStatus, type Io, type Printing } from '../io.ts'
 import { looksLikeFile } from '../loading/load-model.ts'
+import { besideFiles, type OutputFile, requireOutputs, saveText } from '../output/files.ts'
 import { afterReplay } from '../output/next-commands.ts'
 import { silentProgress } from '../output/progress.ts'
 import { type CommandOption, commandText, quoted } from '../output/reproduce.ts'
+import { warningsText } from '../output/warnings.ts'
 import { targetOf } from './target-of.ts'
 import { type OpenedTrace, saveTrace } from './trace-file.ts'
-import { warningsText } from '../output/warnings.ts'
 
 export interface RealFlags {
   readonly model?: string

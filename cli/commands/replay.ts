@@ -1,16 +1,17 @@
 /** `counterpoint replay`: re-executes a trace in its model, and tells whether what it shows still occurs. */
+
+import { findingText, type Replay, targets } from '../../api/traces.ts'
 import type { Verdict } from '../../checker/index.ts'
 import { UserError } from '../../core/errors.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { printed, span, visible, wrap } from '../../core/text/text.ts'
-import { findingText, type Replay, targets } from '../../api/traces.ts'
-import type { Command } from './command.ts'
-import { withConfiguration } from './configuration.ts'
 import { exitStatus, type Printing, printingTo } from '../io.ts'
-import { whole } from '../quantities.ts'
-import { type RealFlags, replayOnTarget } from './replay-on.ts'
 import { quoted } from '../output/reproduce.ts'
 import { verdictMarks } from '../output/summary.ts'
+import { whole } from '../quantities.ts'
+import type { Command } from './command.ts'
+import { withConfiguration } from './configuration.ts'
+import { type RealFlags, replayOnTarget } from './replay-on.ts'
 import { openTrace } from './trace-file.ts'
 
 interface Flags extends RealFlags {

@@ -5,12 +5,12 @@ import { pick } from '../../core/collections.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { inSlices, interruptible } from '../interrupt.ts'
 import { clock, type Io } from '../io.ts'
-import { loadModel } from '../loading/load-model.ts'
-import { type ProgressLine, progressText } from '../output/progress.ts'
-import type { CheckRequest } from '../output/reproduce.ts'
 import { needsIsolation, repeatIsolated } from '../jobs/isolated-check.ts'
 import type { CheckOutcome, Runner } from '../jobs/outcome.ts'
 import { takeSnapshot } from '../jobs/snapshot.ts'
+import { loadModel } from '../loading/load-model.ts'
+import { type ProgressLine, progressText } from '../output/progress.ts'
+import type { CheckRequest } from '../output/reproduce.ts'
 
 /** What runs searches at the same time, and after how long it takes over. */
 export interface Spreading {

@@ -39,7 +39,8 @@ export async function search(model: Model, given: SearchRequest, json: boolean, 
   try {
     const options = pick(request, checkOptionNames)
     const isShared = workers > 1 && strategy !== 'bfs' && canShareWalks(checkedProgram(model, options), options)
-    const walked = isShared && (await (await import('../jobs/parallel-walks.ts')).walkTogether(model, request, progress, interruption.signal, io))
+    const walked =
+      isShared && (await (await import('../jobs/parallel-walks.ts')).walkTogether(model, request, progress, interruption.signal, io))
     const run = exploreWithoutOptionWarnings(model, { ...options, ...(walked && { walked }), signal: interruption.signal })
     const result = addOptionWarnings(await inSlices(run, progress.report), model, asked, true)
     if (!minimize || foundBy(result).length === 0 || interruption.signal.aborted) return { result, minimal: null }

@@ -1,6 +1,7 @@
 /** The system that --on names: one that this package knows, or the default export of a user's file. */
-import { UserError } from '../../core/errors.ts'
+
 import { isTarget, type Target, type TargetOptions, targetNamed } from '../../api/traces.ts'
+import { UserError } from '../../core/errors.ts'
 import { requirePosix } from '../../io/posix.ts'
 import { type ExportKind, loadDefault, looksLikeFile } from '../loading/load-model.ts'
 

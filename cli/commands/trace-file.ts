@@ -1,6 +1,7 @@
 /** Trace documents on disk: read with the model that they belong to, and written whole or not at all. */
 import { existsSync } from 'node:fs'
 import { dirname, relative, resolve, sep } from 'node:path'
+import type { Drawable, Replay, TraceDocument } from '../../api/traces.ts'
 import type { CheckResult } from '../../checker/index.ts'
 import { foundBy } from '../../checker/search/result.ts'
 import { isUserError, UserError } from '../../core/errors.ts'
@@ -8,10 +9,9 @@ import { writeTrace } from '../../traces/document/format.ts'
 import { readTrace } from '../../traces/document/read-trace.ts'
 import { replay } from '../../traces/document/replay.ts'
 import { selfContained, storedDrawable } from '../../traces/drawing/drawable.ts'
-import type { Drawable, Replay, TraceDocument } from '../../api/traces.ts'
-import { fileNamedIn, type InputFile, readText, requireOutputs, saveText } from '../output/files.ts'
 import type { Io } from '../io.ts'
 import { catalogued, type LoadedModel, loadModel } from '../loading/load-model.ts'
+import { fileNamedIn, type InputFile, readText, requireOutputs, saveText } from '../output/files.ts'
 
 interface Opened {
   /** The files that were read for it. */

@@ -1,22 +1,23 @@
 /** `counterpoint validate`: is there a path of a model that explains the log of a real run? */
+
+import type { LogHeader, ValidateOptions, Validation } from '../../api/traces.ts'
 import { findIneffectiveOptions } from '../../checker/option-warnings.ts'
 import { UserError } from '../../core/errors.ts'
 import { counted } from '../../core/text/quantities.ts'
-import type { LogHeader, ValidateOptions, Validation } from '../../api/traces.ts'
 import { readLog } from '../../traces/validation/log.ts'
 import { showValidation } from '../../traces/validation/show-validation.ts'
 import { validating } from '../../traces/validation/validate.ts'
-import { assigned, type Command, collect } from './command.ts'
-import { withConfiguration } from './configuration.ts'
-import { besideFiles, fileNamedIn, type OutputFile, readText, requireOutputs } from '../output/files.ts'
 import { inSlices, interruptible } from '../interrupt.ts'
 import { exitStatus, type Io, printingTo } from '../io.ts'
 import { type LoadedModel, loadModel, looksLikeFile } from '../loading/load-model.ts'
+import { besideFiles, fileNamedIn, type OutputFile, readText, requireOutputs } from '../output/files.ts'
 import { progressBeside } from '../output/progress.ts'
-import { duration, elapsed, size, whole } from '../quantities.ts'
 import { quoted } from '../output/reproduce.ts'
-import { saveTrace } from './trace-file.ts'
 import { warningsText } from '../output/warnings.ts'
+import { duration, elapsed, size, whole } from '../quantities.ts'
+import { assigned, type Command, collect } from './command.ts'
+import { withConfiguration } from './configuration.ts'
+import { saveTrace } from './trace-file.ts'
 
 interface Flags {
   readonly model?: string

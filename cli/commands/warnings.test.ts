@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { check } from '../../checker/index.ts'
-import { loadTla } from '../../tla/index.ts'
 import type { ReportDocument } from '../../reports/html/document.ts'
+import { loadTla } from '../../tla/index.ts'
 import { runCli } from '../testing/io.ts'
 
 const cwd = mkdtempSync(join(tmpdir(), 'counterpoint-warnings-'))

@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs'
 import { availableParallelism, loadavg } from 'node:os'
 import { memoryLimit } from '../../checker/strategies/limits.ts'
 import { clamp } from '../../core/collections.ts'
-import { addressSpaceLimit } from './address-space.ts'
 import type { Io } from '../io.ts'
 import { sized } from '../quantities.ts'
+import { addressSpaceLimit } from './address-space.ts'
 
 /**
  * The number of cores, reduced to the CPU quota of the process. Node 20 ignores quotas and counts all cores of the host.

@@ -1,11 +1,11 @@
 /** One check of many, with what came of it. */
 import type { CheckResult, Model, Verdict } from '../../checker/index.ts'
 import { isUserError } from '../../core/errors.ts'
+import { search } from '../commands/search.ts'
 import type { Io } from '../io.ts'
 import { loadModel } from '../loading/load-model.ts'
-import type { CheckRequest } from '../output/reproduce.ts'
-import { search } from '../commands/search.ts'
 import { differences, editionOf } from '../loading/source-digests.ts'
+import type { CheckRequest } from '../output/reproduce.ts'
 import type { Failed } from './queue.ts'
 import { digestLateFiles, type WithLateFiles } from './snapshot.ts'
 import type { CheckTask } from './task-thread.ts'

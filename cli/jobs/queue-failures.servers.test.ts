@@ -15,8 +15,8 @@ import {
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { RedisConnection, RedisServer, redisProgram, redisRemedy } from '../../traces/replay/redis/redis-server.ts'
 import { findProgram } from '../../io/programs.ts'
+import { RedisConnection, RedisServer, redisProgram, redisRemedy } from '../../traces/replay/redis/redis-server.ts'
 import { ServerSandbox } from '../../traces/replay/servers/server-sandbox.ts'
 import { binary, root } from '../testing/process.ts'
 

@@ -15,8 +15,8 @@
 import { createHash } from 'node:crypto'
 import type { QueueBaseOptions } from 'bullmq'
 import { sortBy } from '../../core/collections.ts'
-import type { QueueConnection } from './connection.ts'
 import { differences, type Edition } from '../loading/source-digests.ts'
+import type { QueueConnection } from './connection.ts'
 import type { LateFiles } from './snapshot.ts'
 
 export interface Topic {

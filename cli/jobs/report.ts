@@ -6,10 +6,10 @@ import { counted, plural } from '../../core/text/quantities.ts'
 import { printed, type StyledText, span, visible, wrap } from '../../core/text/text.ts'
 import { showTrace } from '../../traces/drawing/show.ts'
 import type { Printing } from '../io.ts'
-import { elapsed } from '../quantities.ts'
 import { commandText, reproduceCommand } from '../output/reproduce.ts'
 import { verdictMarks, whyText } from '../output/summary.ts'
 import { warningsText } from '../output/warnings.ts'
+import { elapsed } from '../quantities.ts'
 import { type Checked, verdictOf } from './outcome.ts'
 
 const order: readonly Verdict[] = ['violated', 'inconclusive', 'holds']

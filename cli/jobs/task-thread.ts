@@ -1,9 +1,9 @@
 /** A thread of this process, and the tasks that it takes. */
 import { setMaxListeners } from 'node:events'
 import { Worker } from 'node:worker_threads'
-import type { CheckRequest } from '../output/reproduce.ts'
 import type { HistoryTask } from '../commands/verify/remote-job.ts'
 import type { Edition } from '../loading/source-digests.ts'
+import type { CheckRequest } from '../output/reproduce.ts'
 import type { Failed } from './queue.ts'
 
 /** Load a model, load a queue worker's source (see `loadSource`), run a check or some of its walks, or verify a history. */

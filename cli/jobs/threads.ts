@@ -1,10 +1,10 @@
 /** Runs checks on this machine, several at a time, in threads. */
 import { setMaxListeners } from 'node:events'
 import type { Model } from '../../checker/index.ts'
-import { fitThreads } from './cores.ts'
 import type { Io } from '../io.ts'
 import { loadModel } from '../loading/load-model.ts'
 import type { CheckRequest } from '../output/reproduce.ts'
+import { fitThreads } from './cores.ts'
 import { isolatedCapacity, needsIsolation, repeatIsolated } from './isolated-check.ts'
 import { type CheckOutcome, outcomeFor, type Runner } from './outcome.ts'
 import { type FileSnapshot, takeSnapshot } from './snapshot.ts'

@@ -42,7 +42,9 @@ describe('loaded', () => {
   it('for the help is no command', () => {
     const { files, packages } = loadedBy('--help')
     expect(files).toContain('cli/commands.ts')
-    expect(files.filter((file) => /^(checker|models|properties|traces|histories|reports)\//.test(file))).toEqual(['checker/language/source-location.ts'])
+    expect(files.filter((file) => /^(checker|models|properties|traces|histories|reports)\//.test(file))).toEqual([
+      'checker/language/source-location.ts',
+    ])
     expect(packages).toEqual(['commander'])
   })
 
@@ -50,7 +52,9 @@ describe('loaded', () => {
     const { files, packages } = loadedBy('check', 'two-phase-commit')
     expect(files).toContain('checker/strategies/bfs.ts')
     const printing = /^traces\/(document|drawing)\//
-    expect(files.filter((file) => /^(models|properties|traces|histories|maelstrom|reports)\//.test(file) && !printing.test(file)).sort()).toEqual([
+    expect(
+      files.filter((file) => /^(models|properties|traces|histories|maelstrom|reports)\//.test(file) && !printing.test(file)).sort(),
+    ).toEqual([
       'histories/reading/file-chunks.ts',
       'models/by-name.ts',
       'models/two-phase-commit/two-phase-commit.ts',
@@ -62,7 +66,8 @@ describe('loaded', () => {
   it('for a history of operations is no model, no search of one, and nothing that decides on transactions', () => {
     const { files, packages } = loadedBy('verify', 'examples/stale-read.edn')
     expect(files).toContain('histories/verdicts/verify-file.ts')
-    const needless = /^(checker\/(engine|memo|strategies)|models\/\w+\/|properties\/isolation\/(inference|order-search)|reports\/|traces\/replay)/
+    const needless =
+      /^(checker\/(engine|memo|strategies)|models\/\w+\/|properties\/isolation\/(inference|order-search)|reports\/|traces\/replay)/
     expect(files.filter((file) => needless.test(file))).toEqual([])
     expect(packages).toEqual(['commander', 'fastest-levenshtein', 'lodash', 'ts-pattern'])
   })

@@ -1,5 +1,5 @@
-import { check, type Model } from '../../checker/index.ts'
 import { showTrace } from '../../api/traces.ts'
+import { check, type Model } from '../../checker/index.ts'
 import { type Example, exampleBug } from './page.ts'
 
 const diagramWidth = 100

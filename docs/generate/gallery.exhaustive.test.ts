@@ -3,9 +3,9 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } 
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { type ReportDocument, targetNamed } from '../../api/traces.ts'
 import { runCli } from '../../cli/testing/io.ts'
 import type { TableDocument } from '../../reports/html/document.ts'
-import { type ReportDocument, targetNamed } from '../../api/traces.ts'
 import { galleryFolder, galleryPage, type Picture, pictures, width } from './gallery-page.ts'
 
 const docs = resolve(import.meta.dirname, '..')

@@ -8,9 +8,9 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { Browser } from 'playwright-core'
+import { targetNamed, writeFileAtomically } from '../../api/traces.ts'
 import { runCli } from '../../cli/testing/io.ts'
 import { startBrowser } from '../../reports/html/testing/browser.ts'
-import { targetNamed, writeFileAtomically } from '../../api/traces.ts'
 import { galleryFolder, galleryPage, type Picture, pictures, width } from './gallery-page.ts'
 
 const docs = resolve(import.meta.dirname, '..')

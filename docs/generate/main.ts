@@ -1,8 +1,8 @@
 /** `npm run docs:models`: writes the pages of all models, or of those that are named. */
 import { mkdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { models } from '../../models/index.ts'
 import { writeFileAtomically } from '../../api/traces.ts'
+import { models } from '../../models/index.ts'
 import { exampleOf } from './example.ts'
 import { indexPage, modelPage, pageName, pagesFolder } from './page.ts'
 

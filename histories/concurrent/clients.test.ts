@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { mutex, register } from '../../properties/index.ts'
 import { type ClientSchedule, linearizable } from '../../api/fast-check.ts'
+import { mutex, register } from '../../properties/index.ts'
 
 const nothing = fc.constant(null)
 

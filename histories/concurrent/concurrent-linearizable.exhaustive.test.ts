@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import { afterAll, describe, expect, it } from 'vitest'
+import { type ConcurrentOptions, type ConcurrentProgram, consistent, linearizable, programs, type Schedule } from '../../api/fast-check.ts'
 import { effort } from '../../core/testing/effort.ts'
 import { counter, keyValue, queue, register } from '../../properties/index.ts'
-import { type ConcurrentOptions, type ConcurrentProgram, consistent, linearizable, programs, type Schedule } from '../../api/fast-check.ts'
 import { readHistoryFile } from '../reading/read.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'concurrent-'))

@@ -3,8 +3,8 @@
  * order, and as many parts one below the other as the width asks for. Distances say nothing; only the order does.
  */
 import { sortBy } from '../../core/collections.ts'
-import type { Operation } from '../../properties/index.ts'
 import { type Placed, placedInTime, type RankedEvent, type Track } from '../../core/tracks.ts'
+import type { Operation } from '../../properties/index.ts'
 
 export interface Bar {
   readonly operation: Operation

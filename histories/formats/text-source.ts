@@ -3,8 +3,8 @@
  * of their largest element only. Knows the line and the column of everything in the window.
  */
 import { HistoryError } from '../../core/history-error.ts'
-import type { HistoryErrorCode } from '../../properties/index.ts'
 import { type DecodedPiece, TextFileDecoder } from '../../io/text-file.ts'
+import type { HistoryErrorCode } from '../../properties/index.ts'
 
 /** Bytes decoded at once, so that a chunk of any size never becomes one string. */
 const decodedAtOnce = 1 << 20

@@ -11,8 +11,8 @@ import { type HistoryClock, momentOf } from '../formats/time-unit.ts'
 import type { CompletionOutcomes, InterpretedCompletion } from './completion-outcomes.ts'
 import { EventOrder } from './event-order.ts'
 import { isNemesis, isTuple } from './independent.ts'
-import type { Mended } from './repairs.ts'
 import { MissingValues } from './missing-values.ts'
+import type { Mended } from './repairs.ts'
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] }
 type Type = HistoryEvent['type']

@@ -23,8 +23,8 @@ import { CompletionEvidence, withCalls } from './completions-alone.ts'
 import { type IndexedEvent, sortByTime } from './event-order.ts'
 import { fileChunks } from './file-chunks.ts'
 import { independentEvents, TupleEvidence } from './independent.ts'
-import type { Mended } from './repairs.ts'
 import { OtherFields } from './other-fields.ts'
+import type { Mended } from './repairs.ts'
 import { TieBreaker } from './ties.ts'
 
 export interface ReadOptions {

@@ -1,8 +1,8 @@
 /** Writes recorded histories to files that are there whole or not at all. */
 import { existsSync, mkdirSync, statSync } from 'node:fs'
 import { dirname } from 'node:path'
-import type { History } from '../../properties/index.ts'
 import { writeFileAtomically } from '../../io/whole-file.ts'
+import type { History } from '../../properties/index.ts'
 import { nilIsValue, type WrittenFormat, writeHistory } from '../formats/write.ts'
 import { sources } from '../reading/read.ts'
 

@@ -42,10 +42,10 @@ import {
   sizeOfFile,
 } from '../reading/history-files.ts'
 import { isTransaction } from '../reading/history-kind.ts'
-import type { Mended } from '../reading/repairs.ts'
 import { Peeked } from '../reading/peeked.ts'
 import { placed } from '../reading/placed.ts'
 import { type OpenHistory, readOptionNames } from '../reading/read.ts'
+import type { Mended } from '../reading/repairs.ts'
 import { openTiesReason, relaxTies, separateOverlaps } from '../reading/ties.ts'
 import { watched } from '../reading/watched.ts'
 import { inapplicable, judgeByTimes, withoutTimes } from '../reading/without-times.ts'

@@ -7,8 +7,8 @@ import type { FormatName } from '../formats/formats.ts'
 import { ReadNotes } from '../formats/read-notes.ts'
 import type { SetAside } from '../formats/text-source.ts'
 import { historyName, type ReadFileOptions } from '../reading/history-files.ts'
-import type { Mended } from '../reading/repairs.ts'
 import { type ReadTransactions, readTransactionsWith, type TransactionModel, transactionOptionNames } from '../reading/read-transactions.ts'
+import type { Mended } from '../reading/repairs.ts'
 import { reviewAmbiguities } from './ambiguities.ts'
 
 export interface VerifyTransactionsOptions extends IsolationOptions, ReadFileOptions {

@@ -1,8 +1,8 @@
 /** Counters: once the network has healed and everything has arrived, every node reads the sum of what was added. */
 import type { Random } from '../../core/random.ts'
+import { showWorkload } from '../../histories/drawing/show-workload.ts'
 import { judgeCounter, showValue } from '../../properties/index.ts'
 import { integerOf } from '../../properties/isolation/workloads/integer.ts'
-import { showWorkload } from '../../histories/drawing/show-workload.ts'
 import {
   acknowledged,
   BadAnswer,

@@ -1,7 +1,7 @@
 /** A linearizable map: read, write, and compare-and-set of one key. */
 import type { Random } from '../../core/random.ts'
-import { casRegister, isList, operationsOf, type Spec, type Value, verify } from '../../properties/index.ts'
 import { showJudgement } from '../../histories/drawing/show-history.ts'
+import { casRegister, isList, operationsOf, type Spec, type Value, verify } from '../../properties/index.ts'
 import { acknowledged, type ClientRequest, completed, field, type Observed, type Workload, type WorkloadResult } from './workload.ts'
 
 export const linKv: Workload = {

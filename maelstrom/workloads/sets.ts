@@ -3,8 +3,8 @@
  * element whose addition was acknowledged, and no node ever knew of one that nobody added.
  */
 import type { Random } from '../../core/random.ts'
-import { type HistoryEvent, isList, judgeSet, showValue, type Value, type WorkloadDecision } from '../../properties/index.ts'
 import { showWorkload } from '../../histories/drawing/show-workload.ts'
+import { type HistoryEvent, isList, judgeSet, showValue, type Value, type WorkloadDecision } from '../../properties/index.ts'
 import {
   acknowledged,
   BadAnswer,

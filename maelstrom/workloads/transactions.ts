@@ -1,17 +1,8 @@
 /** Transactions on lists or registers, judged at an isolation level. */
 import type { Random } from '../../core/random.ts'
-import {
-  equal,
-  isList,
-  isolationLevelOf,
-  judgeIsolation,
-  showValue,
-  tableOf,
-  transactionsOf,
-  type Value,
-} from '../../properties/index.ts'
-import { integerOf } from '../../properties/isolation/workloads/integer.ts'
 import { isolationReason, showIsolation } from '../../histories/drawing/show-isolation.ts'
+import { equal, isList, isolationLevelOf, judgeIsolation, showValue, tableOf, transactionsOf, type Value } from '../../properties/index.ts'
+import { integerOf } from '../../properties/isolation/workloads/integer.ts'
 import {
   BadAnswer,
   type ClientRequest,

@@ -1,8 +1,8 @@
 /** The first lines of a trace's report: what happened, the rule that it breaks, and what the enabled bug does. */
 import { visible } from '../../core/text/text.ts'
 import type { Replay } from '../../traces/document/replay.ts'
-import { answerOf } from '../../traces/drawing/headline.ts'
 import type { Drawable } from '../../traces/drawing/drawable.ts'
+import { answerOf } from '../../traces/drawing/headline.ts'
 import type { NextCommand, Opening } from './document.ts'
 
 /** @param gone what to say of a trace that shows nothing any more, or claims nothing */

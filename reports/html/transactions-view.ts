@@ -1,13 +1,14 @@
 /** Transactions, judged at one level, as the page of a report shows them: the cycle that is forbidden, and all of them in time. */
+
+import { verdictText } from '../../histories/drawing/picture-verdict.ts'
+import type { TransactionsVerdict } from '../../histories/verdicts/verify-transactions.ts'
 import { type LevelJudgement, type Story, storyOfLevel, type TransactionTable } from '../../properties/index.ts'
 import { type EdgeKind, rt, rw, so, wr, ww } from '../../properties/isolation/edge.ts'
 import { type DrawnEdge, drawnEdges } from '../../properties/isolation/evidence/draw-cycle-edges.ts'
-import { Cast } from '../../properties/isolation/evidence/transaction-labels.ts'
 import { happenedIn } from '../../properties/isolation/evidence/explain-titles.ts'
 import { keyText, stepText, wholeStepText } from '../../properties/isolation/evidence/explain-words.ts'
+import { Cast } from '../../properties/isolation/evidence/transaction-labels.ts'
 import { aborted, committed, isRecorded } from '../../properties/isolation/table/transaction-table.ts'
-import { verdictText } from '../../histories/drawing/picture-verdict.ts'
-import type { TransactionsVerdict } from '../../histories/verdicts/verify-transactions.ts'
 import type { DependencyEdge, TransactionBar, TransactionsView } from './document.ts'
 import { tones } from './history-view.ts'
 

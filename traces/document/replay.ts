@@ -17,9 +17,9 @@ import {
   type Transition,
   UserError,
 } from '../../checker/index.ts'
+import { initialStateOf } from '../../checker/interpreter/simulation.ts'
 import { deadlockProperty } from '../../checker/language/program.ts'
 import { livenessKinds } from '../../checker/language/properties.ts'
-import { initialStateOf } from '../../checker/interpreter/simulation.ts'
 import { sameJson } from '../../core/json.ts'
 import { clip } from '../../core/text/text.ts'
 import { literal } from '../drawing/literal.ts'

@@ -2,12 +2,12 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { models } from '../../models/index.ts'
+import { traceView } from '../../reports/html/trace-view.ts'
 import { type TraceDocument, writeTrace } from '../document/format.ts'
 import { traceItf } from '../document/itf.ts'
 import { traceMermaid } from '../document/mermaid.ts'
 import { readTrace } from '../document/read-trace.ts'
 import { findingText, type Replay, replay } from '../document/replay.ts'
-import { traceView } from '../../reports/html/trace-view.ts'
 import { type Drawable, selfContained, storedDrawable } from './drawable.ts'
 import { showReplay } from './show.ts'
 

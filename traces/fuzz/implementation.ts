@@ -1,7 +1,7 @@
 /** An implementation of one's own as a target: what each action of a model is on the real thing, and what of it can be seen. */
 
-import { blameModel } from '../../checker/language/blame.ts'
 import { type Json, type Model, type Simulation, type State, UserError } from '../../checker/index.ts'
+import { blameModel } from '../../checker/language/blame.ts'
 import { requireOptions } from '../../core/history-options.ts'
 import { sameJson } from '../../core/json.ts'
 import type { TraceDocument } from '../document/format.ts'

@@ -9,11 +9,11 @@ import { afterEach, expect, it, vi } from 'vitest'
 import { effort } from '../../../core/testing/effort.ts'
 import { check } from '../../check.ts'
 import { type CheckResult, cell, cells, defineModel, ids, perId } from '../../index.ts'
+import { KeptFormTable } from '../../store/disk-canonical-set.ts'
 import { byIndex, checkInParts, foundIn } from '../../testing/kept-search.ts'
 import { randomSymmetricModel } from '../../testing/random-symmetric-model.ts'
 import { KeptStates } from '../../wasm/external-set.ts'
 import { tuning } from '../../wasm/tuning.ts'
-import { KeptFormTable } from '../../store/disk-canonical-set.ts'
 
 const usual = { ...tuning }
 afterEach(() => {

@@ -3,8 +3,8 @@
  * key goes with it. Processes with different keys cannot take each other's place, so that few permutations are left to be tried.
  */
 import type { SlotValues } from '../../engine/slot-values.ts'
-import { Becomes, type Exchanges } from './transpositions.ts'
 import { transpose } from '../../language/symmetry.ts'
+import { Becomes, type Exchanges } from './transpositions.ts'
 
 /** Values with more forms than this tell nothing: to find them all would take longer than to try permutations. */
 const formsMax = 1000
@@ -65,7 +65,11 @@ export class Keys {
     const { neighbours } = this.#exchanges
     for (const [one, at, before] of found) {
       for (const exchange of neighbours) {
-        const [other, there, after] = [transpose(exchange, one), exchange.slots[at] as number, this.#exchanges.valueOf(exchange, at, before)]
+        const [other, there, after] = [
+          transpose(exchange, one),
+          exchange.slots[at] as number,
+          this.#exchanges.valueOf(exchange, at, before),
+        ]
         const key = `${other} ${familyOf[there]} ${after}`
         if (known.has(key)) continue
         known.add(key)

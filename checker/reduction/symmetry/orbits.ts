@@ -2,11 +2,12 @@
  * An orbit: the states that become each other when processes are exchanged. Its form is one of them, the same whichever it is made from: processes are
  * put in the order of their keys, and of the states that are left, it is the least as a list of value numbers.
  */
+
+import type { SlotValues } from '../../engine/slot-values.ts'
 import type { Forms } from '../../store/canonical-set.ts'
 import type { StateLayout } from '../../store/layout.ts'
-import type { SlotValues } from '../../engine/slot-values.ts'
-import { type Exchange, type Exchanges, requireFew } from './transpositions.ts'
 import { Keys } from './keys.ts'
+import { type Exchange, type Exchanges, requireFew } from './transpositions.ts'
 
 /** A number that has not been given yet: that at a place of a list of processes. */
 interface Place {

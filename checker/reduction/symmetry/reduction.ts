@@ -1,19 +1,19 @@
 /** What a search needs to explore one state for all that are alike by symmetry. */
 
 import { badModel, badOption } from '../../../core/errors.ts'
+import type { Space } from '../../engine/space.ts'
 import { isLiveness } from '../../language/properties.ts'
 import type { Strategy } from '../../language/trace.ts'
 import { FormTable } from '../../store/canonical-set.ts'
 import { KeptFormTable } from '../../store/disk-canonical-set.ts'
-import type { KeptIndex } from '../../store/fingerprint-index.ts'
 import type { StateStore } from '../../store/disk-set.ts'
+import type { KeptIndex } from '../../store/fingerprint-index.ts'
 import type { StateLayout } from '../../store/layout.ts'
-import type { Space } from '../../engine/space.ts'
 import type { States } from '../../store/tree-compressed-set.ts'
-import { Exchanges } from './transpositions.ts'
 import { Images } from './images.ts'
 import { Orbits } from './orbits.ts'
 import { SymmetryCheck } from './symmetry-check.ts'
+import { Exchanges } from './transpositions.ts'
 
 export class Reduction {
   readonly #space: Space

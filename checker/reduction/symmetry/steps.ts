@@ -4,9 +4,9 @@
  */
 import type { Source } from '../../engine/action-table.ts'
 import type { Machine } from '../../engine/machine.ts'
-import { ComparedPart, type ComparedText, type ImageComparison } from './comparison.ts'
-import { type Exchange, type Exchanges } from './transpositions.ts'
 import { transpose } from '../../language/symmetry.ts'
+import { ComparedPart, type ComparedText, type ImageComparison } from './comparison.ts'
+import type { Exchange, Exchanges } from './transpositions.ts'
 
 interface Member {
   readonly member: number

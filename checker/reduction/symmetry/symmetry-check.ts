@@ -4,12 +4,12 @@
  */
 import { groupBy } from '../../../core/collections.ts'
 import { badModel } from '../../../core/errors.ts'
-import { isLiveness, requireJudgement } from '../../language/properties.ts'
 import type { Machine } from '../../engine/machine.ts'
+import { isLiveness, requireJudgement } from '../../language/properties.ts'
 import { MemoizedFunction, MemoPolicy } from '../../memo/memo.ts'
 import { ComparedPart, type ComparedText, ImageComparison } from './comparison.ts'
-import { type Exchange, type Exchanges, tuning } from './transpositions.ts'
 import { SymmetricSteps } from './steps.ts'
+import { type Exchange, type Exchanges, tuning } from './transpositions.ts'
 
 export class SymmetryCheck {
   readonly #machine: Machine

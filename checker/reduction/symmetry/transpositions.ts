@@ -3,8 +3,8 @@ import { sortBy } from '../../../core/collections.ts'
 import { badModel, badOption } from '../../../core/errors.ts'
 import { extended } from '../../../core/growing-array.ts'
 import { canonicalKey, type Json } from '../../../core/json.ts'
-import { type Symmetry, transpose } from '../../language/symmetry.ts'
 import type { SlotValues } from '../../engine/slot-values.ts'
+import { type Symmetry, transpose } from '../../language/symmetry.ts'
 
 export interface Exchange {
   readonly one: number

@@ -4,9 +4,9 @@
  */
 
 import { after, hashAt, homeOf } from './hashes'
-import { fetchToRead } from './prefetch'
 import { STATE } from './packed'
 import { scratch } from './places'
+import { fetchToRead } from './prefetch'
 import { entryCount, index, keepLoads, numberAt, size, states, tagOf } from './states'
 
 /** How many entries are fetched together, since filling one has to wait for it. */

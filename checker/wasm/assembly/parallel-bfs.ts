@@ -34,9 +34,9 @@ import {
   storeRound,
   WANTED,
 } from './rounds'
+import { learn, tell } from './shared-globals'
 import { appendSleep, asleep, learnCommuting, passSleep, sleepAt } from './sleep'
 import { move, resize, size } from './states'
-import { learn, tell } from './shared-globals'
 
 export { PARTITION_STATES } from './indexing'
 export * from './search'

@@ -5,7 +5,6 @@
 import { claim, confirm, EMPTY, KNOWN, withdraw } from './claims'
 import { count, countAnew, cut, edge, generated, terminal } from './counts'
 import { CANDIDATE, Expansion, HELD, headAt, PARENT } from './heads'
-import { fetchToWrite } from './prefetch'
 import { fourthOf, STATE, thirdOf, writeState } from './packed'
 import {
   candidates,
@@ -23,6 +22,7 @@ import {
   steps,
   workIn,
 } from './places'
+import { fetchToWrite } from './prefetch'
 import { expandInto, firstUnjudged, isFinding } from './search'
 import { asleep, asleepNext, commuting, markIn, noteSleep, outcomes, passSleep, sleepAt, sleepFrom, sleepIn, wanted } from './sleep'
 import { entryCount, fetch, keepLoads, states, tagOf } from './states'

@@ -24,7 +24,13 @@ interface Variant {
 const variants: readonly Variant[] = [
   { name: 'bytes', about: 'The single-threaded search.', entry: 'search.ts' },
   { name: 'keptBytes', about: 'The search over states in external storage.', entry: 'search.ts', mode: 'KEPT', flags: ['--importTable'] },
-  { name: 'visitedBytes', about: 'The visited set for states in external storage.', entry: 'visited.ts', mode: 'KEPT', flags: ['--importTable'] },
+  {
+    name: 'visitedBytes',
+    about: 'The visited set for states in external storage.',
+    entry: 'visited.ts',
+    mode: 'KEPT',
+    flags: ['--importTable'],
+  },
   {
     name: 'sharedBytes',
     about: 'The parallel search.',
@@ -38,7 +44,9 @@ const variants: readonly Variant[] = [
 /** Hashes everything that determines the output: the compiler version, the flags in this script, and the source. */
 function digestInputs(): string {
   const { version } = createRequire(import.meta.url)('assemblyscript/package.json') as { readonly version: string }
-  const hash = createHash('sha256').update(version).update(readFileSync(fileURLToPath(import.meta.url)))
+  const hash = createHash('sha256')
+    .update(version)
+    .update(readFileSync(fileURLToPath(import.meta.url)))
   for (const name of readdirSync(sourceFolder).sort()) hash.update(readFileSync(join(sourceFolder, name)))
   return hash.digest('hex')
 }

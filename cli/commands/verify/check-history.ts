@@ -1,14 +1,15 @@
 /** Chooses how a history is checked: by what the options name, and else by what is in its files. */
+
+import type { AnyVerdict, TransactionModel, VerifyFileOptions, VerifyTransactionsOptions } from '../../../api/traces.ts'
 import { pick } from '../../../core/collections.ts'
 import { UserError } from '../../../core/errors.ts'
+import { nanosecondsIn } from '../../../histories/formats/time-unit.ts'
+import { describeUnusedOptions } from '../../../histories/reading/history-files.ts'
+import { historyKind } from '../../../histories/reading/history-kind.ts'
 import type { LevelName, Spec, WorkloadName } from '../../../properties/index.ts'
 import { isolationLevels } from '../../../properties/isolation/lattice.ts'
 import { workloads } from '../../../properties/isolation/workloads/index.ts'
 import { levelNames } from '../../../properties/levels/names.ts'
-import { nanosecondsIn } from '../../../histories/formats/time-unit.ts'
-import { describeUnusedOptions } from '../../../histories/reading/history-files.ts'
-import { historyKind } from '../../../histories/reading/history-kind.ts'
-import type { AnyVerdict, TransactionModel, VerifyFileOptions, VerifyTransactionsOptions } from '../../../api/traces.ts'
 import { loadSpec } from './load-spec.ts'
 import { defaultTime, flagOf, type VerifyFlags } from './options.ts'
 

@@ -1,11 +1,11 @@
 /** What the options of `verify` say, and how their values are read. */
 import { InvalidArgumentError } from 'commander'
+import type { VerifyFileOptions, VerifyTransactionsOptions, VerifyWorkloadOptions } from '../../../api/traces.ts'
 import { suggest } from '../../../core/names.ts'
 import { keyOf } from '../../../core/value.ts'
 import type { FailReading, IsolationLevel, LevelName, Reading, Value } from '../../../properties/index.ts'
 import { isolationLevelOf, isolationLevels } from '../../../properties/isolation/lattice.ts'
 import { levelNames } from '../../../properties/levels/names.ts'
-import type { VerifyFileOptions, VerifyTransactionsOptions, VerifyWorkloadOptions } from '../../../api/traces.ts'
 
 /** Durations are in milliseconds, sizes in bytes. */
 export interface VerifyFlags

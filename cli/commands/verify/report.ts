@@ -1,12 +1,13 @@
 /** Prints what `verify` has found, as text or as a document, and saves what the options ask for. */
-import type { OracleVerdict } from '../../../properties/index.ts'
+
+import type { AnyVerdict } from '../../../api/traces.ts'
 import { anyDocument, cycleGraph } from '../../../histories/verdicts/any-verdict.ts'
 import { jsonText, worstVerdict } from '../../../histories/verdicts/verdict-document.ts'
-import type { AnyVerdict } from '../../../api/traces.ts'
-import { saveText } from '../../output/files.ts'
+import type { OracleVerdict } from '../../../properties/index.ts'
 import { exitStatus, type Io, type Printing } from '../../io.ts'
-import { sized } from '../../quantities.ts'
+import { saveText } from '../../output/files.ts'
 import { quoted } from '../../output/reproduce.ts'
+import { sized } from '../../quantities.ts'
 import type { VerifyFlags } from './options.ts'
 import { verifyCommand } from './reproduce.ts'
 import { anyText, type FileSummary, filesText, summaryOf } from './verdicts.ts'

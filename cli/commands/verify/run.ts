@@ -1,12 +1,13 @@
 /** Checks the histories that `verify` names, one after the other, and finds the exit status. */
+
+import type { AnyVerdict } from '../../../api/traces.ts'
 import { UserError } from '../../../core/errors.ts'
 import { isHistoryError } from '../../../core/history-error.ts'
 import { counted } from '../../../core/text/quantities.ts'
 import { visible } from '../../../core/text/text.ts'
-import type { AnyVerdict } from '../../../api/traces.ts'
-import { besideFiles, type InputFile, inputPath, type OutputFile, requireOutputs } from '../../output/files.ts'
 import { clock, type Io, printingTo } from '../../io.ts'
 import { looksLikeFile } from '../../loading/load-model.ts'
+import { besideFiles, type InputFile, inputPath, type OutputFile, requireOutputs } from '../../output/files.ts'
 import { progressLine, silentProgress } from '../../output/progress.ts'
 import { checkHistory, requireUse, specOf } from './check-history.ts'
 import type { VerifyFlags } from './options.ts'

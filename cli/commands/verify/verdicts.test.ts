@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { type Decision, type HistoryJudgement, type Operation, register } from '../../../properties/index.ts'
 import type { FileVerdict } from '../../../api/traces.ts'
+import { type Decision, type HistoryJudgement, type Operation, register } from '../../../properties/index.ts'
 import { fileLine, filesText, levelsText, summaryOf, verdictText } from './verdicts.ts'
 
 const printing = { width: 80, colour: false }

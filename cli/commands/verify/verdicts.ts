@@ -1,15 +1,16 @@
 /** What `verify` prints: one file in full, several levels as a table, several files as a line each. */
+
+import type { AnyVerdict, FileVerdict, TransactionsVerdict, WorkloadVerdict } from '../../../api/traces.ts'
 import { counted, plural } from '../../../core/text/quantities.ts'
 import { clip, printed, type StyledText, span, visible, wrap } from '../../../core/text/text.ts'
 import { showValue } from '../../../core/value.ts'
-import type { HistoryJudgement, OracleVerdict, Reading } from '../../../properties/index.ts'
 import { verdictText as verdictOf } from '../../../histories/drawing/picture-verdict.ts'
 import { showJudgement } from '../../../histories/drawing/show-history.ts'
 import { isolationReason, showAnomalies, showIsolation } from '../../../histories/drawing/show-isolation.ts'
 import { showWorkload, workloadLevel } from '../../../histories/drawing/show-workload.ts'
 import { levelVerdicts } from '../../../histories/verdicts/any-verdict.ts'
 import { worstVerdict } from '../../../histories/verdicts/verdict-document.ts'
-import type { AnyVerdict, FileVerdict, TransactionsVerdict, WorkloadVerdict } from '../../../api/traces.ts'
+import type { HistoryJudgement, OracleVerdict, Reading } from '../../../properties/index.ts'
 import type { Printing } from '../../io.ts'
 import { elapsed } from '../../quantities.ts'
 

@@ -7,8 +7,8 @@ import { type EdgeKind, rt, rw, so, wr, ww } from '../edge.ts'
 import { drawnEdges } from './draw-cycle-edges.ts'
 import { dotEscaped, mermaidEscaped } from './draw-cycle-escape.ts'
 import type { Story } from './explain.ts'
-import { transactionText } from './transaction-labels.ts'
 import { keyText } from './explain-words.ts'
+import { transactionText } from './transaction-labels.ts'
 
 /** A picture in Graphviz' language DOT; edges go from step to step where steps prove them. */
 export function cycleDot(story: Story): string {

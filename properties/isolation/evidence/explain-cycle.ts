@@ -1,9 +1,9 @@
 /** A cycle of dependencies as a contradiction in words. */
 import type { CycleStep } from '../anomaly.ts'
 import type { Edge } from '../edge.ts'
-import type { Cast } from './transaction-labels.ts'
 import { type Reason, reasonOf } from './explain-edges.ts'
 import type { Scene } from './explain-orders.ts'
+import type { Cast } from './transaction-labels.ts'
 
 export interface ReasonedEdge extends Edge, Reason {}
 

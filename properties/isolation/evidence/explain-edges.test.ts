@@ -4,8 +4,8 @@ import { infer } from '../inference/infer.ts'
 import type { InferOptions } from '../inference/inference.ts'
 import { tableOf } from '../table/table-builder.ts'
 import { written } from '../testing/written-transactions.ts'
-import { Cast } from './transaction-labels.ts'
 import { type Reason, reasonOf } from './explain-edges.ts'
+import { Cast } from './transaction-labels.ts'
 
 describe('a wr edge', () => {
   it('is what the second observed of an append', () => {

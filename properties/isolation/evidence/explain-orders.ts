@@ -1,9 +1,9 @@
 /** How it is known that one transaction's write of a key comes before another's. */
 import type { Facts } from '../facts.ts'
 import { transactionOfStep } from '../table/transaction-table.ts'
-import type { Cast } from './transaction-labels.ts'
 import { chainOf, isAppend, lastVersion, readHaving, readsOf, seenBy, versionSeen, writesOf } from './explain-steps.ts'
 import { keyText, resultText, versionText } from './explain-words.ts'
+import type { Cast } from './transaction-labels.ts'
 
 /** What an explanation speaks of. */
 export interface Scene {

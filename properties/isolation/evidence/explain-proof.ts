@@ -5,12 +5,12 @@ import type { Facts } from '../facts.ts'
 import type { IsolationLevel } from '../level.ts'
 import type { CycleProof, EitherProof, ForcedWrites, OrderProof } from '../order-search/proof.ts'
 import { type Story, storyFrom } from './explain.ts'
-import { Cast } from './transaction-labels.ts'
 import { cycleSentences, type ReasonedEdge, reasonedEdges } from './explain-cycle.ts'
 import { type Scene, writeText } from './explain-orders.ts'
 import { readsOf, seenBy, writesOf } from './explain-steps.ts'
 import { titleOf } from './explain-titles.ts'
 import { keyText, versionText } from './explain-words.ts'
+import { Cast } from './transaction-labels.ts'
 
 /** The story of a level that is violated, by the facts that it was decided on. */
 export function storyOfProof(level: IsolationLevel, proof: OrderProof, facts: Facts): Story {

@@ -4,11 +4,11 @@ import type { IsolationLevel } from '../level.ts'
 import type { ForcedOrder, WeakDecision } from '../weak-levels/decision.ts'
 import { type Story, storyFrom, storyOfCycle } from './explain.ts'
 import { accountOf } from './explain-anomalies.ts'
-import { Cast } from './transaction-labels.ts'
 import { reasonedPath } from './explain-cycle.ts'
 import type { Scene } from './explain-orders.ts'
 import { lastVersion } from './explain-steps.ts'
 import { keyText, versionText } from './explain-words.ts'
+import { Cast } from './transaction-labels.ts'
 
 /** The story of a level that is violated, by the facts that it was decided on. */
 export function storyOfWeak(level: IsolationLevel, decision: Extract<WeakDecision, { readonly holds: false }>, facts: Facts): Story {

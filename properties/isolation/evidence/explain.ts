@@ -5,11 +5,11 @@
 import type { Anomaly, CycleStep } from '../anomaly.ts'
 import type { Facts } from '../facts.ts'
 import { accountOf } from './explain-anomalies.ts'
-import { Cast } from './transaction-labels.ts'
 import { cycleSentences, type ReasonedEdge, reasonedEdges } from './explain-cycle.ts'
 import { effectSentences } from './explain-effects.ts'
 import type { Scene } from './explain-orders.ts'
 import { titleOf } from './explain-titles.ts'
+import { Cast } from './transaction-labels.ts'
 
 /** A proof in words. */
 export interface Explanation {

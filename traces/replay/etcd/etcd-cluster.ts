@@ -1,8 +1,9 @@
 /** A private cluster of etcd servers, with a link of our own between any two of them. */
-import { clusterBecomes } from '../servers/wait.ts'
-import { LinkProxies } from '../servers/mesh.ts'
+
 import { findProgram } from '../../../io/programs.ts'
+import { LinkProxies } from '../servers/mesh.ts'
 import type { PrivateServer, ServerSandbox } from '../servers/server-sandbox.ts'
+import { clusterBecomes } from '../servers/wait.ts'
 import { EtcdClient, type Status } from './etcd-client.ts'
 import { SocksProxy } from './socks-front.ts'
 

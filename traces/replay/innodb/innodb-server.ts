@@ -3,8 +3,8 @@ import { existsSync, realpathSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { Connection, ConnectionOptions } from 'mysql2/promise'
 import { findProgram, unprivileged } from '../../../io/programs.ts'
-import { privateTimeoutMs, ResponseTimeoutError } from '../servers/timeout.ts'
 import type { DatabaseServer, ServerSandbox } from '../servers/server-sandbox.ts'
+import { privateTimeoutMs, ResponseTimeoutError } from '../servers/timeout.ts'
 
 export interface InnodbPrograms {
   readonly server: string

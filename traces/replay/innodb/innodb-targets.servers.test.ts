@@ -1,8 +1,8 @@
 /** MariaDB and MySQL of the user, by the target of each, and by that of the other one. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { replayOn } from '../replayer.ts'
-import { addedRemedy } from '../servers/testing/added-servers.ts'
 import { ServerSandbox } from '../servers/server-sandbox.ts'
+import { addedRemedy } from '../servers/testing/added-servers.ts'
 import { targetNamed } from '../targets.ts'
 import { replayOnUrl, transactionTraces } from '../testing/user-servers.ts'
 import { testedMysql } from '../transactions/testing/databases.ts'

@@ -12,8 +12,8 @@ import {
   serverName,
 } from '../replication/replicated-server.ts'
 import { tooFew } from '../replication/replication-plan.ts'
-import { become } from '../servers/wait.ts'
 import type { DatabaseServer, ServerSandbox } from '../servers/server-sandbox.ts'
+import { become } from '../servers/wait.ts'
 import { withVersion } from '../versions.ts'
 import { connectTo, type PostgresPrograms, startPostgres } from './postgres-server.ts'
 import { PostgresSessions } from './postgres-sessions.ts'

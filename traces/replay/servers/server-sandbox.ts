@@ -6,10 +6,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { clock } from '../../../core/clock.ts'
-import { Guard } from '../../../io/reaper.ts'
-import { type ReservedPort, reservePort } from './ports.ts'
 import { requirePosix } from '../../../io/posix.ts'
 import type { Owner } from '../../../io/programs.ts'
+import { Guard } from '../../../io/reaper.ts'
+import { type ReservedPort, reservePort } from './ports.ts'
 
 export interface ServerOptions {
   /** What it is called in messages. */

@@ -1,8 +1,8 @@
 /** Waiting for what a server says of itself: that it has come so far. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { clock } from '../../../core/clock.ts'
-import { privateTimeoutMs } from './timeout.ts'
 import { ServerError } from './server-sandbox.ts'
+import { privateTimeoutMs } from './timeout.ts'
 
 /** Asks again and again; false where it has not become true within the bound. */
 export async function until(isTrue: () => boolean | Promise<boolean>): Promise<boolean> {

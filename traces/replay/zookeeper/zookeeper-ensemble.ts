@@ -2,10 +2,10 @@
 import { readdirSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
-import { clusterBecomes } from '../servers/wait.ts'
-import { LinkProxies } from '../servers/mesh.ts'
 import { findProgram } from '../../../io/programs.ts'
+import { LinkProxies } from '../servers/mesh.ts'
 import { ServerError, type ServerSandbox } from '../servers/server-sandbox.ts'
+import { clusterBecomes } from '../servers/wait.ts'
 import { ZookeeperConnection } from './zookeeper-connection.ts'
 
 export interface ZookeeperPrograms {

@@ -1,7 +1,15 @@
 /** The state with a column for each lane: what is wrong in a distributed system is seen across its nodes. */
 import type { JSX } from 'preact'
 import type { Json } from '../../../../core/json.ts'
-import { fieldValue, isSameField, type LaneField, type LaneTable, laneTables, laneTitle, sameValue } from '../../../../traces/drawing/lane-state.ts'
+import {
+  fieldValue,
+  isSameField,
+  type LaneField,
+  type LaneTable,
+  laneTables,
+  laneTitle,
+  sameValue,
+} from '../../../../traces/drawing/lane-state.ts'
 import { literal, wordOf } from '../../../../traces/drawing/literal.ts'
 import type { Lane } from '../../document.ts'
 import { Folded } from '../folded.tsx'

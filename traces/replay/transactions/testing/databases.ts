@@ -18,9 +18,9 @@ import {
   postgresRemedy,
   startPostgres,
 } from '../../postgres/postgres-server.ts'
+import { ServerSandbox } from '../../servers/server-sandbox.ts'
 import { addedProgram, addedRemedy, newerPostgres } from '../../servers/testing/added-servers.ts'
 import { privateTimeoutMs } from '../../servers/timeout.ts'
-import { ServerSandbox } from '../../servers/server-sandbox.ts'
 import type { SqlPlace } from '../../sql/sql-place.ts'
 
 export interface TestDatabase {
