@@ -3,7 +3,7 @@ import { Pace } from './backoff.ts'
 
 const good = { from: 0, reached: 1000, isBroken: false, helped: 0.5, waited: 0.1 }
 
-/** For how many states a search goes on alone after each of these runs. */
+/** Returns the length of the single-threaded pause, in states, after each run. */
 function pausesAfter(...runs: Partial<typeof good>[]): number[] {
   const pace = new Pace()
   return runs.map((run) => {
@@ -12,16 +12,16 @@ function pausesAfter(...runs: Partial<typeof good>[]): number[] {
   })
 }
 
-it('goes on alone for longer and longer where threads have to break off, until they get through', () => {
+it('backs off exponentially while phases are interrupted, and resets after a complete one', () => {
   const broken = { isBroken: true }
   expect(pausesAfter(good, broken, broken, broken, good, broken)).toEqual([0, 256, 768, 1792, 0, 256])
 })
 
-it('does so, too, where waiting for them takes longer than their part would', () => {
+it('backs off when the coordinator waits longer than the workers save', () => {
   const slow = { helped: 0.2, waited: 0.4 }
   expect(pausesAfter(slow, slow, good)).toEqual([1256, 3768, 0])
 })
 
-it('does not hold it against threads that they are not up yet', () => {
+it('does not back off when the workers have not started yet', () => {
   expect(pausesAfter({ helped: 0, waited: 0 })).toEqual([0])
 })

@@ -1,23 +1,24 @@
-/**
- * When a search goes on without its other threads: where they had to break off, so that what they had done ahead was lost, and where it waited for them
- * longer than their part would have taken it, as on a busy machine. The pauses get longer while that goes on. This changes nothing but the time.
- */
 import { tuning } from './tuning.ts'
 
+/** The longest pause, in states. */
 const pauseMax = 2 ** 21
 
-/** How it went with some states that threads explored together. */
+/** Statistics of one parallel phase. */
 export interface SharedRun {
   readonly from: number
-  /** The first state that is not done. */
+  /** ID of the first state that was not expanded. */
   readonly reached: number
-  /** Whether something was found there, or the loop could not go on. */
+  /** Whether the phase ended early, because of a finding, a limit or a state that WebAssembly could not expand. */
   readonly isBroken: boolean
-  /** Which share of the states the other threads expanded, and for which share of the time the first one had nothing to do. */
+  /** Fraction of the states that the workers expanded. `waited` is the fraction of the time that the coordinator was idle. */
   readonly helped: number
   readonly waited: number
 }
 
+/**
+ * Exponential backoff from parallel to single-threaded search. It pauses the workers after an interrupted phase, whose speculative work is
+ * lost, and when waiting for them cost more than they saved, as on a busy machine. It affects only the running time.
+ */
 export class Pace {
   #pause = 0
   #until = 0

@@ -7,7 +7,7 @@ import { tuning } from './tuning.ts'
 
 type Enter = (place: number, second: number, third: number, fourth: number, isKept: number) => number
 
-/** As `enterPart` in `assembly/parts.ts`. */
+/** Mirrors `probeShard` in `assembly/shards.ts`. */
 function enter({ table, parts }: Buckets, [hash = 0, second = 0, third = 0, fourth = 0]: readonly number[], isKept: boolean): boolean {
   const place = BigInt(hash) * BigInt(parts)
   const part = (table as unknown as { get(index: number): Enter }).get(2 * Number(place >> 32n))
@@ -20,7 +20,7 @@ it.each([
   [3, [32, 30, 13]],
   [4, [32, 32, 32, 25]],
   [4, [30, 20, 32, 3]],
-])('states of %i words with %j bits stay known, and no others, while they move to more and more memories', (words, bits) => {
+])('membership stays exact for states of %i words with %j bits while the set grows and adds shards', (words, bits) => {
   setForTest(tuning, { partBuckets: 2 ** 10 })
   const layout = new StateLayout({ familyOf: bits.map((_, slot) => slot), sizes: () => bits.map(() => 2) }, bits)
   expect(layout.words).toBe(words)
@@ -31,7 +31,7 @@ it.each([
   const states = new Map<string, readonly number[]>()
   const parts = new Set<number>()
   for (let round = 0; round < 20; round++) {
-    // So many have the same hash that some find no room.
+    // Give 500 states the same hash, so that some go to the overflow list.
     const common = random(2 ** 32)
     for (let i = 0; i < 10_000; i++) {
       const state = [i < 500 ? common : random(2 ** 32), ...bits.slice(1).map((_, slot) => word(slot + 1))]

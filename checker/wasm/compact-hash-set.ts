@@ -1,7 +1,4 @@
-/**
- * What tells which states are known, where the states themselves are kept elsewhere: an entry of 3 to 16 bytes for each, in buckets
- * (`assembly/visited.ts`). WebAssembly addresses 4 GB at most, so there are several memories with a part of the buckets each.
- */
+/** Sizes and grows the compact visited set. `assembly/visited.ts` implements the lookups and describes the entry format. */
 import { clamp } from '../../core/collections.ts'
 import { statesMax } from '../store/fingerprint-index.ts'
 import type { StateLayout } from '../store/layout.ts'
@@ -17,20 +14,24 @@ import {
 import { tuning } from './tuning.ts'
 
 const bucketBytes = 64
-/** States that find no room in the last bucket of a memory stand behind it. */
+/** Extra buckets at the end of a shard, so that probing never wraps around. */
 const bucketsBehind = 64
-/** Bytes behind these, for what else a memory needs. */
+/** Bytes after the buckets, for the overflow list and the scratch space of a resize. */
 const besides = 2 ** 18
 const page = 2 ** 16
-/** Entries have 3 to 16 bytes, of which six bits say how far they are from their place. */
+/** An entry has 3 to 16 bytes, of which six bits hold its distance from the home bucket. */
 const entryBits = { most: 128, least: 24, distance: 6 }
-/** With more buckets than are needed, so that they do not have to grow too often, but not with many more bytes a state. */
+/** A resize aims at `bytesPerState`, but allocates between `least` and `most` times the minimum, so that resizes stay rare. */
 const growth = { least: 1.2, most: 2, bytesPerState: 5.5 }
-/** So many memories grow side by side until they are full. Others are added at full size, which by then is at most an eighth too much. */
+/** The initial shards grow together until they are full. Later ones are added at full size, which wastes at most an eighth. */
 const partsMin = 8
 
+/**
+ * An exact visited set for states in external storage, using 3 to 16 bytes per entry. It is sharded across several WebAssembly memories,
+ * since each can address only 4 GB. Call `begin` first, and `makeRoom` before each batch of insertions.
+ */
 export class Buckets {
-  /** The functions of all memories, for `assembly/parts.ts`. */
+  /** The lookup and prefetch functions of all shards, called from `assembly/shards.ts`. */
   readonly table: FunctionTable = functionTable()
   readonly #module: object
   readonly #reserve: (bytes: number) => void
@@ -40,7 +41,10 @@ export class Buckets {
   #bytes: number
   #room = 0
 
-  /** @param before whose memories are used again, as soon as there is room for any states here */
+  /**
+   * @param reserve called with the number of additional bytes before the set grows
+   * @param previous a set whose memories are reused; it becomes invalid once `begin` is called on this one
+   */
   constructor(layout: StateLayout, reserve: (bytes: number) => void, before: Buckets | null) {
     this.#bits = wordBitsOf(layout)
     this.#module = moduleFor(layout.words, 'visited') as object
@@ -49,12 +53,12 @@ export class Buckets {
     this.#bytes = before === null ? 0 : before.#bytes
   }
 
-  /** Whether states with this layout can be told by so few bytes. */
+  /** Returns whether states with this layout fit in a 16-byte entry. */
   static fit(layout: StateLayout): boolean {
     return sum(wordBitsOf(layout)) + 32 + entryBits.distance <= entryBits.most
   }
 
-  /** Whether they are as few as a search with a disk may take, from a million states on. */
+  /** Returns whether the set would stay within `tuning.bucketBytesMax` per state, assuming at least 2^20 states. */
   static areSmall(layout: StateLayout, states: number): boolean {
     const least = Math.max(states, 2 ** 20)
     return Buckets.fit(layout) && bytesFor(least, wordBitsOf(layout)) <= tuning.bucketBytesMax * least
@@ -64,18 +68,18 @@ export class Buckets {
     return this.#bytes
   }
 
-  /** How many memories there are. */
+  /** The number of shards. */
   get parts(): number {
     return this.#parts.length
   }
 
-  /** Forgets all states, and makes room for more than so many. */
+  /** Clears the set and allocates room for at least `states` states. */
   begin(states: number): void {
     this.#extend(states)
     for (const part of this.#parts) part.empty()
   }
 
-  /** Makes room for so many, if there is less. */
+  /** Grows the set if it cannot hold `states` states, or if a shard's overflow list is filling up. */
   makeRoom(states: number): void {
     const isCrowded = this.#parts.some((part) => part.isCrowded() !== 0)
     if (!isCrowded && states <= this.#room) return
@@ -117,7 +121,7 @@ export class Buckets {
     const number = this.#parts.length
     const spilled = bucketBytes * (tuning.partBuckets + bucketsBehind)
     const pages = Math.ceil((spilled + besides) / page)
-    // What nobody has touched costs nothing.
+    // The operating system does not commit pages until they are touched.
     this.#memories[number] ??= new Memory({ initial: pages, maximum: pages, shared: false })
     const part = instantiateVisited(this.#module, this.#memories[number], this.table)
     part.spilled.value = spilled
@@ -128,13 +132,13 @@ export class Buckets {
   }
 }
 
-/** What buckets take when they have just made room for so many states. */
+/** Returns the bytes to allocate for `states` states, including headroom. */
 function bytesFor(states: number, bits: readonly number[]): number {
   const enough = bucketBytes * bucketsFor(states, bits)
   return clamp(growth.bytesPerState * states, growth.least * enough, growth.most * enough)
 }
 
-/** The bits that are used of each word of a state but the first. */
+/** Returns the number of bits used in each word of a state except the first. */
 function wordBitsOf({ words, wordOf, shiftOf, maskOf }: StateLayout): readonly number[] {
   const bits = new Array<number>(words).fill(0)
   for (const [slot, word] of wordOf.entries())
@@ -150,12 +154,12 @@ function entryBytes(bits: readonly number[], buckets: number): number {
   return Math.ceil(Math.max(entryBits.least, entryBits.distance + 32 - Math.floor(Math.log2(Math.max(1, buckets))) + sum(bits)) / 8)
 }
 
-/** How full buckets may be: with few entries in each, more of these find no room near their place. */
+/** Returns the maximum load factor. Buckets with few entries overflow sooner, so theirs is lower. */
 function loadMax(entries: number): number {
   return entries >= 12 ? 0.85 : entries >= 8 ? 0.8 : 0.7
 }
 
-/** Few buckets need more bits in each entry, for what tells the states of one from each other. */
+/** Returns the number of buckets needed for `states` states. It iterates because the entry size depends on the number of buckets. */
 function bucketsFor(states: number, bits: readonly number[]): number {
   let count = states
   while (true) {

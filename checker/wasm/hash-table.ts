@@ -1,23 +1,25 @@
-/**
- * A hash table in the memory of the compiled search, which only reads it. A cell has the address of its block: some words that the reader needs, the
- * number of entries less one, and the entries, each a key and a value, which is 0 where there is none.
- */
 import type { CompiledMemory } from './memory.ts'
 
 const smallest = 8
-/** Of the key of an entry that is not there, see `assembly/maps.ts`. */
+/** Fills the keys of empty entries; see `BLANK` in `assembly/maps.ts`. */
 const blank = -1
 const factors = [0x9e3779b1, 0x85ebca6b, 0xc2b2ae35, 0x27d4eb2f]
 
+/**
+ * A linear-probing hash table in WebAssembly memory, written by the host and read concurrently by `assembly/maps.ts`.
+ *
+ * The word at address `cell` points to the current block: the header, the capacity minus 1, then the entries. An entry is a key followed by
+ * a value, which is 0 if the entry is empty. Values and blocks are published last, and old blocks stay valid for their readers.
+ */
 export class HashTable {
-  /** The words before the entries. */
+  /** The header words, whose meaning depends on the kind of map. */
   head: Int32Array
   readonly #memory: CompiledMemory
   readonly #cell: number
   readonly #keyWords: number
   #room = 0
   #size = 0
-  /** The index of the first entry. */
+  /** Word index of the first entry. */
   #first = 0
 
   constructor(memory: CompiledMemory, cell: number, keyWords: number, head: Int32Array) {
@@ -28,7 +30,7 @@ export class HashTable {
     this.begin(head)
   }
 
-  /** Empties it, and gives it these words before the entries. */
+  /** Replaces the table with an empty one that has the given header. */
   begin(head: Int32Array): void {
     const block = this.#newBlock(head, smallest)
     this.#size = 0
@@ -57,7 +59,7 @@ export class HashTable {
     return block
   }
 
-  /** Other threads go on with the old block until the new one has all entries. */
+  /** Doubles the capacity. Readers use the old block until the new one is complete. */
   #extend(): void {
     const width = this.#keyWords + 1
     const from = this.#first
@@ -71,7 +73,7 @@ export class HashTable {
     this.#memory.publish(this.#cell, block)
   }
 
-  /** Enters the key that stands somewhere in some words, unless it is there. Returns the index of its value. */
+  /** Finds or inserts the key at offset `key` of `source`, and returns the word index of its value. */
   #enter(source: Int32Array, key: number): number {
     const { words } = this.#memory
     const length = this.#keyWords
@@ -86,7 +88,7 @@ export class HashTable {
   }
 }
 
-/** As `quick` in `assembly/maps.ts`. */
+/** Must match `quickHash` in `assembly/maps.ts`. */
 function hash(words: Int32Array, key: number, length: number): number {
   let sum = 0
   for (let i = 0; i < length; i++) sum = (sum + Math.imul(words[key + i] as number, factors[i] as number)) | 0

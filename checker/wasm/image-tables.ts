@@ -1,17 +1,15 @@
-/** The tables by which the compiled loop finds the form of an orbit (`assembly/forms.ts`). A row is filled when the loop first asks for it. */
-
 import type { Images } from '../reduction/symmetry/images.ts'
 import type { StateLayout } from '../store/layout.ts'
 import type { KeptExports } from './module.ts'
 
-/** Slots with few values share a piece, as long as its rows stay in the processor's caches. */
+/** Small adjacent slots share a piece of up to this many bits, which keeps its table in the CPU cache. */
 const pieceBits = 9
-/** See `PIECE` in `assembly/forms.ts`. */
+/** Words per piece descriptor; see `PIECE` in `assembly/canonical-form.ts`. */
 const pieceWords = 5
-/** Rows that nobody asks for cost no memory, but they have addresses. */
+/** Limit on the tables' address space. Untouched rows use no physical memory. */
 const bytesMax = 2 ** 29
 
-/** Neighbouring slots of one word. */
+/** A run of adjacent slots within one word of a packed state. */
 interface Piece {
   readonly slots: number[]
   readonly word: number
@@ -19,6 +17,7 @@ interface Piece {
   bits: number
 }
 
+/** The lookup tables from which `assembly/canonical-form.ts` computes a state's permuted images. Rows are filled on first use. */
 export class ImageTables {
   readonly bytes: number
   readonly #images: Images
@@ -34,13 +33,13 @@ export class ImageTables {
     this.bytes = this.#pieces.reduce((sum, piece) => sum + this.#rowBytes(piece) + 4 * pieceWords, 0)
   }
 
-  /** `null` where slots have too many values for them. */
+  /** Creates the tables, or returns `null` if they would exceed `bytesMax`. */
   static of(images: Images, layout: StateLayout): ImageTables | null {
     const tables = new ImageTables(images, layout)
     return tables.bytes <= bytesMax ? tables : null
   }
 
-  /** Has the loop use the memory from an address on, which is empty. */
+  /** Lays out the tables in zeroed memory at `address`, and points the module at them. */
   place(module: KeptExports, words: Int32Array, address: number): void {
     const pieces = this.#pieces.reduce((end, piece) => end + this.#rowBytes(piece), address)
     let rows = address
@@ -53,7 +52,7 @@ export class ImageTables {
     module.imageCount.value = this.#images.count
   }
 
-  /** Writes the row for a value of a piece at an address. */
+  /** Writes the row for one value of a piece at address `row`. */
   fill(number: number, value: number, words: Int32Array, row: number): void {
     const { wordOf, shiftOf, maskOf } = this.#layout
     const { slots, shift } = this.#pieces[number] as Piece

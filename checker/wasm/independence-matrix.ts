@@ -1,22 +1,22 @@
-/** What the compiled loop knows of which outcomes commute, see `assembly/sleep.ts`. There, 0 stands for all outcomes that never sleep. */
 import type { Independence } from '../engine/independence.ts'
 import type { LoopStates } from './compiled-states.ts'
 
-/** Later outcomes than these never sleep: for each pair there is a byte. */
+/** Limits the matrix, which has one byte per pair. Later outcomes never sleep. */
 const outcomesMax = 2 ** 11
-/** With fewer outcomes than these, sets of them are the bits of one number. */
+/** Sleep sets are bitsets while all outcome numbers are below this. */
 const setMax = 64
 const [no, yes] = [1, 2]
 
+/** Caches in WebAssembly memory which outcomes commute, for `assembly/sleep.ts`. Outcome 0 there stands for all that never sleep. */
 export class KnownOutcomes {
-  /** Whether sets of outcomes are the bits of one number. */
+  /** Whether sleep sets are 64-bit bitsets instead of lists. */
   readonly hasSets: boolean
-  /** Whether an outcome has come that has no place in these. */
+  /** Whether an outcome did not fit in a bitset, so that the cache must be rebuilt. */
   isOutgrown = false
   readonly #states: LoopStates
   readonly #independence: Independence
   #count = 0
-  /** A byte for each pair. */
+  /** The row-major matrix: 0 (unknown), `no` or `yes` for each pair. */
   #commuting: Uint8Array = new Uint8Array(0)
 
   constructor(states: LoopStates, independence: Independence) {
@@ -25,12 +25,12 @@ export class KnownOutcomes {
     this.#independence = independence
     this.hasSets = independence.size < setMax - 1
     module.commutingSets.value = this.hasSets ? memory.take(4 * setMax) : 0
-    // For all outcomes: sleep sets from before may have some that are not known here yet.
+    // Allocate a stamp for every possible outcome, since queued sleep sets may contain outcomes that this matrix has not seen.
     module.stamps.value = memory.take(outcomesMax)
     this.#extend(setMax)
   }
 
-  /** The loop's number for one of the machine. */
+  /** Converts an engine outcome ID to the module's outcome number, growing the matrix if necessary. Returns 0 if it does not fit. */
   numberOf(number: number): number {
     const outcome = number + 1
     if (outcome >= outcomesMax) return 0

@@ -1,4 +1,3 @@
-/** The machine's lists of successors in the memory of the compiled loop, as `LIST` in `assembly/places.ts` says, and how often each was the answer. */
 import { hashPair } from '../../core/pair-table.ts'
 import { entryHead, type SuccessorLists } from '../engine/lists.ts'
 import type { StateLayout } from '../store/layout.ts'
@@ -6,32 +5,33 @@ import type { KnownOutcomes } from './independence-matrix.ts'
 import { type CompiledMemory, line } from './memory.ts'
 
 const countersTogether = 256
-/** Each thread has counters of its own, so many words after those of the one before. */
+/** Distance in words between the hit counters of consecutive threads. The padding prevents false sharing. */
 export const countersApart: number = countersTogether + line
-/** Words of a list before its actions. */
+/** Words in a list header; see `LIST` in `assembly/layout.ts`. */
 const listHead = 5
 
-/** What is written for an entry, and for all that do the same. */
+/** An encoded effect, shared by all list entries with the same outcome, writes and operations. */
 interface KnownEffect {
   readonly outcome: number
-  /** Where its writes start in the machine's lists. */
+  /** Offset of the effect's writes in `SuccessorLists.data`. */
   readonly from: number
   readonly address: number
 }
 
+/** Encodes the engine's successor lists in WebAssembly memory (see `assembly/layout.ts`), and collects their hit counts. */
 export class KnownLists {
-  /** The slot that each operation of an effect is applied to. */
+  /** Maps each operation ID to the slot that it applies to. */
   readonly slotOf: Map<number, number> = new Map()
   readonly #lists: SuccessorLists
   readonly #layout: StateLayout
   readonly #memory: CompiledMemory
   readonly #outcomes: KnownOutcomes
   readonly #workers: number
-  /** 0 for those that the engine in JavaScript must follow. */
+  /** The address of each encoded list, or 0 if only JavaScript can follow the list. */
   readonly #addresses: Map<number, number> = new Map()
-  /** By hash. Where two have the same, one may be written more than once. */
+  /** Effects by hash. A collision only causes an effect to be encoded again. */
   readonly #effects: Map<number, KnownEffect> = new Map()
-  /** Where the next list is counted, and how many counters are left there. */
+  /** The address of the next free hit counter, and the number left in its block. */
   #counters = { next: 0, left: 0 }
 
   constructor(lists: SuccessorLists, states: { layout: StateLayout; memory: CompiledMemory }, outcomes: KnownOutcomes, workers: number) {
@@ -50,7 +50,7 @@ export class KnownLists {
     return address
   }
 
-  /** Adds what the loop has counted to the counts of the machine. */
+  /** Adds all threads' hit counts to the engine's lists, and resets them. */
   addCounts(): void {
     const { words } = this.#memory
     const { data } = this.#lists
@@ -68,7 +68,7 @@ export class KnownLists {
     const positions = lists.positions(list)
     const effects: number[] = []
     for (const position of positions) {
-      // Whoever broke a step property must be reported.
+      // A step property violation must be reported with its action, which only JavaScript can do.
       if (lists.failureAt(position) >= 0) return 0
       const effect = this.#effectAt(position)
       if (effect !== 0) effects.push(effect)
@@ -100,17 +100,17 @@ export class KnownLists {
     return this.#counters.next - 4
   }
 
-  /** The address of what the entry at a position does, or 0 if it leads to no other state. */
+  /** Returns the address of the encoded effect of the list entry at `position`, or 0 if the entry changes nothing. */
   #effectAt(position: number): number {
     const { data } = this.#lists
     const from = position + entryHead
     const length = this.#lists.after(position) - from
-    // Only the numbers of writes and of operations.
+    // The entry holds just two zero counts: no writes and no operations.
     if (length === 2) return 0
     const outcome = this.#outcomes.numberOf(this.#lists.outcomeAt(position))
     let hash = outcome
     for (let i = 0; i < length; i++) hash = hashPair(hash, data[from + i] as number)
-    // Small enough for V8 to keep it as an integer.
+    // Keep the hash within V8's small-integer range.
     hash >>= 2
     const known = this.#effects.get(hash)
     if (known?.outcome === outcome) {

@@ -1,24 +1,20 @@
-/**
- * The states that the compiled loop knows to violate and witness nothing, by the parts that properties read. One map is the quickest to look at.
- * Where properties read so much between them that few states agree on all of it, each group of them gets a map of its own.
- */
 import { getOrMake } from '../../core/get-or-make.ts'
 import type { Judge, JudgedGroup, StateFinding } from '../engine/state-properties.ts'
 import type { CompiledMemory } from './memory.ts'
 import type { PartsMap } from './parts-map.ts'
 import { tuning } from './tuning.ts'
 
-/** What the maps have for the states that they know. */
+/** The only value stored: the state has no findings. */
 const clean = 1
-/** Shares of the states that a map does not know: from which groups get their own, and from which to remember costs more than it saves. */
+/** Miss rates above which the single map is split by property group, and above which a map stops caching. */
 const [many, nearlyAll] = [0.2, 0.75]
 
-/** Does what writes into the memory, unless that is full. */
+/** Runs a function that writes to the cache, unless the cache is full. */
 type Writing = (write: () => void) => void
 
 class VerdictMap {
   readonly map: PartsMap
-  /** How many states it did not know, and the number of the first of them. */
+  /** The number of misses since the first one, which was in state `#first`. */
   #misses = 0
   #first: number | null = null
 
@@ -26,22 +22,26 @@ class VerdictMap {
     this.map = map
   }
 
-  /** Tells of a state that it does not know. Returns the share of these, or 0 while it is too early to say. */
+  /** Records a miss in state `id`. Returns the miss rate, or 0 while there are too few misses to estimate it. */
   miss(id: number): number {
     this.#first ??= id
     return ++this.#misses > tuning.judgementsMin ? this.#misses / (id - this.#first + 1) : 0
   }
 }
 
+/**
+ * Caches which states violate and witness no property, keyed by the parts of the state that the properties read. It starts with one map,
+ * which is fastest. If the combined read set makes that map miss too often, each property group gets its own.
+ */
 export class KnownVerdicts {
-  /** Of a cell with the address of a list: those of the maps, and then 0. */
+  /** Address of a pointer to the null-terminated list of map addresses. */
   readonly address: number
   readonly #judge: Judge
   readonly #memory: CompiledMemory
   readonly #newMap: () => PartsMap
   readonly #byGroup: Map<JudgedGroup, VerdictMap> = new Map()
   #maps: readonly VerdictMap[] = []
-  /** Those that the maps are for; `null` while there is one for all. */
+  /** The group of each map, or `null` while one map covers all properties. */
   #groups: readonly JudgedGroup[] | null = null
 
   constructor(judge: Judge, memory: CompiledMemory, newMap: () => PartsMap) {
@@ -52,7 +52,7 @@ export class KnownVerdicts {
     this.#list([new VerdictMap(newMap())])
   }
 
-  /** Judges a state, of which the map at this place in the list is the first that knows nothing. */
+  /** Evaluates the properties in a state after a miss in map `mapIndex`, and caches the result if there are no findings. */
   ask(place: number, state: Int32Array, id: number, writing: Writing): readonly StateFinding[] {
     const judge = this.#judge
     const known = this.#maps[place] as VerdictMap

@@ -1,9 +1,11 @@
-/** A map from what is seen of a state to a number: its key is the words of the state under a mask for the slots that matter. */
 import { HashTable } from './hash-table.ts'
 import type { CompiledMemory } from './memory.ts'
 
+/**
+ * Maps packed states to nonzero numbers in WebAssembly memory. The key is the state masked to the slots that any result has depended on.
+ */
 export class MaskedMap {
-  /** The address under which the compiled search knows it. */
+  /** The address to pass to `find` in `assembly/maps.ts`. */
   readonly address: number
   readonly #memory: CompiledMemory
   readonly #table: HashTable
@@ -16,12 +18,12 @@ export class MaskedMap {
     this.#table = new HashTable(memory, this.address, mask.length, mask)
   }
 
-  /** Sets the number, which is not 0, for states that agree with the one at an address under a mask. */
+  /** Sets a nonzero value for the state at address `state`. `mask` covers the slots that the value depends on. */
   set(state: number, mask: Int32Array, value: number): void {
     const known = this.#table.head
     let more = 0
     for (let i = 0; i < known.length; i++) more |= (mask[i] as number) & ~(known[i] as number)
-    // What was remembered under a narrower mask is asked for again.
+    // Widening the mask invalidates all keys, so clear the map. Its entries are recomputed on demand.
     if (more !== 0) this.#table.begin(mask.map((bits, i) => bits | (known[i] as number)))
     const { words } = this.#memory
     const masks = this.#table.head

@@ -1,82 +1,85 @@
-/** The memory of the compiled search: states and their index, what is known of the model, and sleep sets. */
+/** Layout and allocation of the WebAssembly search's linear memory: states and their index, the transition cache, and sleep sets. */
 import type { Memory, WebAssemblyApi } from './module.ts'
 import { tuning } from './tuning.ts'
 
 const page = 2 ** 16
-/** All that WebAssembly can address, but for a page. */
+/** The 32-bit address space, less one page. */
 const largest = 2 ** 32 - page
 
-/** What stands where. What is known and the sleep sets move when the memory grows. */
+/** Byte offsets of the regions of linear memory. The transition cache and the sleep sets move when the memory grows. */
 export interface Places {
-  /** What a round works with, see `assembly/places.ts`. */
+  /** The workspace for sequential rounds; see `assembly/layout.ts`. */
   readonly round: number
-  /** What is known of the model, and where that ends. */
+  /** Start of the transition cache, which ends at `knownEnd`. */
   readonly known: number
   readonly knownEnd: number
-  /** The sleep sets of the states that wait to be expanded, and where they must end. */
+  /** Start of the frontier's sleep sets, which end at `sleepEnd`. */
   readonly sleep: number
   readonly sleepEnd: number
 }
 
+/** The layout for a search that holds all states and their index in linear memory. */
 export interface IndexedPlaces extends Places {
-  /** The places in which several threads expand states, see `assembly/rounds.ts`. */
+  /** The workspaces for parallel rounds; see `assembly/rounds.ts`. */
   readonly rounds: number
-  /** The index, which the states follow, and the most entries that it can have. */
+  /** Start of the hash index, which is followed by the states. `indexMax` is its maximum number of entries. */
   readonly index: number
   readonly indexMax: number
 }
 
-/** Where the states themselves are kept elsewhere. */
+/** The layout for a search whose states are in external storage. */
 export interface KeptPlaces extends Places {
-  /** Those that are expanded next. */
+  /** The window of frontier states to expand next. */
   readonly states: number
-  /** Those that were found last, and how many. */
+  /** The buffer of new states not yet written out. `foundMax` is its capacity in states. */
   readonly found: number
   readonly foundMax: number
-  /** Of a search by symmetry: the successors of a round that the boundary has cut off, and the tables of `image-tables.ts`. */
+  /** For symmetry reduction: a round's successors pruned by the boundary. `images` holds the tables of `image-tables.ts`. */
   readonly beyond: number
   readonly images: number
-  /** What the successors of a round are known by (`assembly/keys.ts`), and states that are read to make them known. */
+  /** The keys of a round's successors (`assembly/keys.ts`). `read` buffers stored states that are being added to the visited set. */
   readonly keys: number
   readonly read: number
 }
 
+/** Size of the sequential workspace. */
 export const roundBytes: number = 2 ** 19
-/** Successors that a round has room for. */
+/** The maximum number of successors in a round. */
 export const candidatesMax: number = 2 ** 13
-/** Of the place of a round of several threads. */
+/** Size of a parallel workspace. Must equal `PLACE` in `assembly/layout.ts`. */
 export const placeBytes: number = 2 ** 20
-/** Before it is what threads tell each other, see `assembly/together.ts`. */
+/** The first 2 KB hold the control words of `assembly/parallel-bfs.ts`. */
 const round = 2 ** 11
 
-/** Words that a processor may fetch at once: a line of its cache, or a pair of them. */
+/** Words of padding that prevent false sharing: 128 bytes, since a CPU may fetch cache lines in pairs. */
 export const line = 32
 
-/** Thrown where no more can be known of the model. */
+/** Thrown when the transition cache's region is exhausted. */
 export class KnownFull extends Error {}
 
-/** How a memory is divided. */
+/** The sizes that a memory can have, and its layout at each. */
 export interface Division<P extends Places> {
-  /** How many bytes it can have, step by step. */
+  /** Sizes in bytes, in increasing order. */
   readonly sizes: readonly number[]
   readonly placesIn: (bytes: number) => P
-  /** Other threads use it, too. */
+  /** Whether the memory is shared with worker threads. */
   readonly isShared: boolean
 }
 
+/** A WebAssembly memory, its current layout, and a bump allocator for the transition cache. */
 export class CompiledMemory<P extends Places = Places> {
   readonly memory: Memory
   places: P
-  /** Everything, as words; replaced when the memory grows. */
+  /** A view of the whole memory. It is replaced when the memory grows. */
   words: Int32Array
   readonly #division: Division<P>
   #step: number
-  /** Where what is known begins, ends, and must end. */
+  /** The allocator's region and its next free address. */
   #known: { readonly start: number; next: number; readonly end: number }
 
   /**
-   * @param step of its sizes, to begin with
-   * @throws RangeError where the machine has no room for it
+   * @param step index of the initial size in `plan.sizes`
+   * @throws RangeError if the memory cannot be allocated
    */
   constructor(api: WebAssemblyApi, division: Division<P>, step = 0) {
     this.#division = division
@@ -88,12 +91,12 @@ export class CompiledMemory<P extends Places = Places> {
     this.#known = { start: this.places.known, next: this.places.known, end: this.places.knownEnd }
   }
 
-  /** How many bytes are in use for what is known of the model. */
+  /** Bytes allocated to the transition cache. */
   get knownBytes(): number {
     return this.#known.next - this.#known.start
   }
 
-  /** Sleep sets are lost. Returns whether there was a larger memory. */
+  /** Grows to the next size, which discards the sleep sets. Returns false if there is none or the allocation fails. */
   grow(): boolean {
     const { sizes, placesIn } = this.#division
     const bytes = sizes[this.#step + 1]
@@ -109,15 +112,15 @@ export class CompiledMemory<P extends Places = Places> {
     return true
   }
 
-  /** Begins anew with what is known. */
+  /** Frees the whole transition cache, and moves the allocator to the current layout's cache region. */
   forget(): void {
     const { known, knownEnd } = this.places
     this.#known = { start: known, next: known, end: knownEnd }
   }
 
   /**
-   * The address of so many words, which are 0.
-   * @throws KnownFull
+   * Allocates zeroed words in the transition cache, and returns their byte address.
+   * @throws CacheFullError
    */
   take(words: number): number {
     const address = this.#known.next
@@ -128,24 +131,26 @@ export class CompiledMemory<P extends Places = Places> {
     return address
   }
 
-  /** As `take`, for words that one thread keeps writing: other threads would have to fetch whatever stands beside them anew each time. */
+  /** Allocates with padding on both sides, to prevent false sharing of words that one thread writes often. */
   takeApart(words: number): number {
     return this.take(words + 2 * line) + 4 * line
   }
 
-  /** Writes a word that tells other threads that what it leads to is there. */
+  /** Stores a word atomically, so that threads that see it also see all earlier writes. */
   publish(address: number, word: number): void {
     Atomics.store(this.words, address >>> 2, word)
   }
 }
 
-/** A memory for states and their index; `places` is how many rounds several threads can have at hand. */
+/**
+ * Creates the smallest memory that holds `states` states and their index, or else the largest. It is shared if `workspaces` is positive.
+ */
 export function memoryFor(api: WebAssemblyApi, wordsPerState: number, states: number, places: number): CompiledMemory<IndexedPlaces> {
   const others = places * placeBytes
   const sizes = tuning.memory.map((size) => Math.min(size + others, largest))
   const rounds = round + roundBytes
   const index = rounds + others
-  // An eighth is for what is known of the model, and one for sleep sets.
+  // The transition cache and the sleep sets each get an eighth.
   const placesIn = (bytes: number): IndexedPlaces => {
     const sleep = bytes - (bytes - others) / 8
     const known = sleep - (bytes - others) / 8
@@ -157,10 +162,10 @@ export function memoryFor(api: WebAssemblyApi, wordsPerState: number, states: nu
   return new CompiledMemory(api, division, step < 0 ? sizes.length - 1 : step)
 }
 
-/** States that may be found after it is time to write them elsewhere: those of a round, or those that one state of the model leads to. */
+/** Slack in the buffer of new states, for those found by one round or one JavaScript expansion after a flush is due. */
 const moreStates = 2 ** 17
 
-/** A memory for a search whose states are kept elsewhere. */
+/** Creates the memory for a search whose states are in external storage. */
 export function keptMemory(api: WebAssemblyApi, wordsPerState: number, imageBytes: number): CompiledMemory<KeptPlaces> {
   const bytesPerState = 4 * wordsPerState
   const placesIn = (bytes: number): KeptPlaces => {
@@ -178,10 +183,10 @@ export function keptMemory(api: WebAssemblyApi, wordsPerState: number, imageByte
   return new CompiledMemory(api, { sizes: [tuning.memory.at(-1) as number], placesIn, isShared: false })
 }
 
-/** How full the index may be: beyond this, looking something up takes many steps. */
+/** Maximum load factor of the index. Probe sequences get long above it. */
 export const loadMax = 0.85
 
-/** How many states there is room for. */
+/** Returns the maximum number of states that a layout can hold. */
 export function capacity({ indexMax }: IndexedPlaces): number {
   return Math.floor(loadMax * indexMax)
 }

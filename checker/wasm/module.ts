@@ -1,10 +1,10 @@
-/** The compiled search: what it exports, and what it asks. The files in `assembly/` say what each stands for. */
+/** Types and loaders for the WebAssembly modules. Their exports and imports are documented in `assembly/`. */
 import { bytes, keptBytes, sharedBytes, visitedBytes } from './bytes.ts'
 
 type Address = number
 type Variable = { value: number }
 
-/** What is used of WebAssembly, which Node's types leave out. */
+/** The subset of `WebAssembly.Memory` that is used here. Node's type definitions omit the WebAssembly API. */
 export interface Memory {
   readonly buffer: ArrayBuffer
   grow(pages: number): number
@@ -21,10 +21,10 @@ export interface WebAssemblyApi {
   readonly Instance: new (module: object, imports: object) => { readonly exports: object }
 }
 
-/** Missing where it is switched off. */
+/** The WebAssembly API, or `undefined` if the runtime has it disabled. */
 export const webAssembly: WebAssemblyApi | undefined = (globalThis as { WebAssembly?: WebAssemblyApi }).WebAssembly
 
-/** Everything that the module does not know. 0 stands for: the engine in JavaScript must go on. */
+/** The functions that the module imports and calls on a cache miss. See `assembly/questions.ts` for their results. */
 export interface EngineQuestions {
   askSuccessors(map: Address, state: Address): Address
   askArguments(part: Address, value: number): Address
@@ -35,23 +35,24 @@ export interface EngineQuestions {
   askVerdict(state: Address, id: number, place: number): number
 }
 
-/** Of keys that the host knows. */
+/** Callbacks for a visited set that is implemented by the host. */
 export interface KeyQuestions {
   askFetch(keys: Address, count: number, apart: number): void
   askKnown(key: Address, isKept: number): boolean
 }
 
-/** What the module for states that are kept elsewhere asks besides. */
+/** The imports of the external-storage module. */
 export interface KeptQuestions extends EngineQuestions, KeyQuestions {
   askImages(piece: number, value: number, row: Address): void
 }
 
-/** What makes a larger index. */
+/** The bulk operations needed to grow the index. A module runs them on one thread, and a worker pool in parallel. */
 export interface IndexWork {
   move(to: Address, from: Address, bytes: number): void
   indexStates(): void
 }
 
+/** The exports common to all search modules; see `assembly/search.ts`. */
 export interface Exports extends IndexWork {
   expand(from: number, to: number): number
   settle(from: number, count: number, sizeMax: number): number
@@ -60,7 +61,7 @@ export interface Exports extends IndexWork {
   numberOf(state: Address): number
   countEnabled(counts: Address): void
 
-  /** Bytes of what a round notes of a state, and of a successor. */
+  /** Bytes in a round's record of an expanded state. `CANDIDATE` is the size of a successor's record. */
   readonly HEAD: Variable
   readonly CANDIDATE: Variable
   readonly states: Variable
@@ -100,7 +101,7 @@ export interface Exports extends IndexWork {
   readonly edge: Variable
 }
 
-/** What the module for states that are kept elsewhere has besides. */
+/** The exports of the external-storage module. */
 export interface KeptExports extends Exports {
   enterAll(from: Address, count: number): void
   formAll(from: Address, count: number): number
@@ -117,7 +118,7 @@ export interface KeptExports extends Exports {
   readonly beyondEnd: Variable
 }
 
-/** What knows those states, see `assembly/visited.ts`. */
+/** The exports of one shard of the compact visited set; see `assembly/visited.ts`. */
 export interface VisitedExports {
   readonly enter: object
   readonly fetchPlace: object
@@ -137,7 +138,7 @@ export interface VisitedExports {
   readonly partCount: Variable
 }
 
-/** What the module for several threads has besides, see `assembly/together.ts`. */
+/** The exports of the parallel module; see `assembly/parallel-bfs.ts`. */
 export interface SharedExports extends Exports {
   open(from: number, to: number, each: number, sizeMax: number, room: number, roomMax: number): void
   openSorting(from: number, to: number): void
@@ -170,10 +171,10 @@ export interface SharedExports extends Exports {
 
 const modules = new Map<string, object>()
 
-/** For one thread, for several, for states that are kept elsewhere, and for what knows these. */
+/** Base64 binaries by state width: sequential search, parallel search, external-storage search, and visited-set shard. */
 const codes = { alone: bytes, shared: sharedBytes, kept: keptBytes, visited: visitedBytes } as const
 
-/** The compiled search for states of so many words, at most 4; `null` where there is none. */
+/** Compiles and caches the module for states of `words` words. Returns `null` if WebAssembly is unavailable or `words` is not 2 to 4. */
 export function moduleFor(words: number, kind: 'alone' | 'shared' | 'kept' | 'visited'): object | null {
   const code = codes[kind][words]
   if (webAssembly === undefined || code === undefined) return null
@@ -187,7 +188,10 @@ export function functionTable(): FunctionTable {
   return new Table({ element: 'anyfunc', initial: 1 })
 }
 
-/** @param table where states are kept elsewhere: the functions of those modules that know them */
+/**
+ * Instantiates a search module.
+ * @param table the functions of the visited-set shards, for the external-storage module
+ */
 export function instantiate(module: object, memory: Memory, questions: EngineQuestions, table?: FunctionTable): Exports {
   const { Instance } = webAssembly as WebAssemblyApi
   return new Instance(module, { env: { memory, table }, questions }).exports as Exports

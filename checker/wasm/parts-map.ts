@@ -1,40 +1,41 @@
-/**
- * What a function of the model gives, by the parts of the state that it reads: many more states agree on these than on whole slots. For each part, a table
- * tells the number of its value by the value of the slot; these numbers stand side by side in a key.
- */
-
 import type { Probes } from '../memo/projections.ts'
 import type { StateLayout } from '../store/layout.ts'
 import { HashTable } from './hash-table.ts'
 import type { CompiledMemory } from './memory.ts'
 
-/** Words of a field in memory, see `FIELD` in `assembly/maps.ts`. */
+/** Words per field descriptor; see `FIELD` in `assembly/maps.ts`. */
 const fieldWords = 5
 const keyWords = 4
-/** One bit of each word stays free, so that no word of a key is all ones, which stands for blank. */
+/** Usable bits per key word. The top bit stays 0, so that no word equals `BLANK`. */
 const keyBits = 31
-/** Before the entries: where the fields start, where those of the last two words do, and where they end. */
+/** The header of a map without fields. A header holds the addresses that delimit the fields of the key's low and high halves. */
 const noFields: Int32Array = new Int32Array(3)
 
+/** A bit field of the key, for one probed part of a slot. */
 interface Field {
   readonly probe: number
   readonly slot: number
-  /** The number of each value of the part. */
+  /** Assigns a dense number to each value of the part. */
   readonly numbers: Map<number, number>
-  /** That in the state at hand. */
+  /** The number of the part's value in the state being inserted. */
   number: number
   bits: number
-  /** The word of the key, and the place in it. */
+  /** The index of the key word that holds the field. */
   word: number
   shift: number
-  /** Its length, and by value of the slot the number plus 1. */
+  /** Address of a table that holds its length, then the part's number plus 1 for each slot value (0 if unknown). */
   table: number
 }
 
+/**
+ * Caches a function of the state in WebAssembly memory, keyed by the parts of slots that it reads. This hits far more often than keying by
+ * whole slots. A table per part translates the slot's value to a small number, and the key packs these numbers together. Adding or widening
+ * a field clears the cached results.
+ */
 export class PartsMap {
-  /** The address under which the compiled search knows it. */
+  /** The address to pass to `findParts` in `assembly/maps.ts`. */
   readonly address: number
-  /** Whether too many parts matter, so that nothing is remembered. */
+  /** Whether the fields no longer fit in a key, which disables caching. */
   isOut = false
   readonly #memory: CompiledMemory
   readonly #layout: StateLayout
@@ -42,7 +43,7 @@ export class PartsMap {
   readonly #table: HashTable
   readonly #fields: Field[] = []
   readonly #read: Set<number> = new Set()
-  /** What was read last: it is mostly the same list again. */
+  /** The previous read set. Callers usually pass the same array again. */
   #lastReads: readonly number[] = []
   readonly #key: Int32Array = new Int32Array(keyWords)
 
@@ -54,12 +55,12 @@ export class PartsMap {
     this.#table = new HashTable(memory, this.address, keyWords, noFields)
   }
 
-  /** Whether the function has read all these parts before. */
+  /** Returns whether all these probes are already part of the key. */
   knows(reads: readonly number[]): boolean {
     return reads.every((probe) => this.#read.has(probe))
   }
 
-  /** Sets what the function gives, which is not 0, for states that agree with these values on the parts that it has read. */
+  /** Caches a nonzero result for a state. `reads` lists the probes that the function read. */
   set(values: Int32Array, reads: readonly number[], result: number): void {
     if (this.isOut) return
     const fields = this.#fields
@@ -82,7 +83,7 @@ export class PartsMap {
     this.#table.set(key, result)
   }
 
-  /** Returns whether any part is new. */
+  /** Adds a field for each new probe, and returns whether there were any. */
   #addFields(reads: readonly number[]): boolean {
     const known = this.#fields.length
     for (const probe of reads) {
@@ -95,7 +96,7 @@ export class PartsMap {
     return this.#fields.length > known
   }
 
-  /** Numbers the value that a part has in a state. */
+  /** Sets and returns `field.number` for a state, assigning a new number if necessary. */
   #number(field: Field, values: Int32Array): number {
     const { words } = this.#memory
     const value = values[field.slot] as number
@@ -108,7 +109,7 @@ export class PartsMap {
     return field.number
   }
 
-  /** Gives each field its place in the key, and forgets all results. */
+  /** Recomputes the key layout and clears the cached results. */
   #arrange(): void {
     let word = 0
     let used = 0
@@ -117,7 +118,7 @@ export class PartsMap {
         word++
         used = 0
       }
-      // Tables begin anew, too: another thread may still read the old ones, and would take a number with more bits for two parts.
+      // Allocate new tables too. A worker still using the old layout would otherwise read a wider number that spills into the next field.
       Object.assign(field, { word, shift: used, table: this.#memory.take(1) })
       used += field.bits
     }
@@ -139,7 +140,7 @@ export class PartsMap {
     this.#memory.words.set([...place, table, 32 * (word % 2) + shift], address >>> 2)
   }
 
-  /** Notes the number of a part for a value of its slot. */
+  /** Records `field.number` for a slot value in the field's table, growing the table if necessary. */
   #note(field: Field, value: number): void {
     const { words } = this.#memory
     const from = field.table >>> 2
@@ -153,7 +154,7 @@ export class PartsMap {
       this.#memory.publish(place + 12, field.table)
     }
     const at = (field.table >>> 2) + 1 + value
-    // Writing it again would take it out of the caches of other threads.
+    // Skip redundant writes, which would invalidate the line in other cores' caches.
     if (words[at] === 0) words[at] = field.number + 1
   }
 }

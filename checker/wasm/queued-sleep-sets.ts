@@ -1,23 +1,22 @@
-/**
- * Sleep sets that wait on the disk, like their states: a level that grows fast would have them take half as much memory as what knows all states. The
- * loop reads those of the next states in one half of their room, and writes those of new states in the other.
- */
-
 import { invariant } from '../../core/invariant.ts'
 import type { ByteQueue } from '../store/disk-set.ts'
 import type { LoopStates } from './compiled-states.ts'
 import { SleepSets } from './sleep-sets.ts'
 import { tuning } from './tuning.ts'
 
+/**
+ * A sleep-set queue that spills to disk along with the frontier. In a fast-growing level, the sets would otherwise take half as much memory
+ * as the visited set. The module reads from the first half of the sleep region and appends to the second.
+ */
 export class QueuedSleepSets extends SleepSets {
   readonly #queue: ByteQueue
-  /** For each piece in the queue, the first state after those that it is for. */
+  /** For each chunk on disk, the ID after the last state that it covers. */
   #ends: number[] = []
-  /** The same for the sets that are being read. */
+  /** The ID after the last state covered by the read buffer. */
   #readEnd = 0
-  /** Where those of new states begin. */
+  /** Address of the write buffer. */
   readonly #written: number
-  /** The most bytes of those that were read, and written, at a time. */
+  /** Peak sizes of the read and write buffers, in bytes. */
   readonly #most = { read: 0, written: 0 }
 
   constructor(states: LoopStates, queue: ByteQueue) {

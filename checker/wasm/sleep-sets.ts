@@ -1,40 +1,40 @@
-/** The room for the sleep sets of the states that wait to be expanded. They are a queue: the loop reads at its front and writes at its end. */
 import type { LoopStates } from './compiled-states.ts'
 import type { Places } from './memory.ts'
 import type { IndexWork } from './module.ts'
 import { tuning } from './tuning.ts'
 
-/** The queue is moved back when the sets of this share of all states have been read, and at least so many. */
+/** The queue is compacted each time this share of all states has been expanded, but at least `least` states. */
 const read = { share: 1 / 24, least: 2 ** 14 }
-/** Instead of the first state that has a sleep set. */
+/** The value of `sleepFrom` when there are no sleep sets. */
 const none = -1
 
 type Mover = Pick<IndexWork, 'move'>
 
+/** Manages the storage of the frontier's sleep sets, a queue that `assembly/sleep.ts` consumes and appends to. */
 export abstract class SleepSets {
   protected readonly states: LoopStates
   protected readonly places: Places
 
-  /** The states that are known by now have none. */
+  /** Starts an empty queue. States that are already visited have no sleep set. */
   constructor(states: LoopStates) {
     this.states = states
     this.places = states.memory.places
     this.begin()
   }
 
-  /** Gives them the room that they may have by now. Where they need more they are dropped, which only costs time. */
+  /** Updates the queue's size limit. On overflow the sets are dropped, which affects only speed. */
   abstract allow(): void
-  /** Notes how much they take. */
+  /** Records the peak size in `states.sleepBytes`. */
   abstract measure(): void
   /**
-   * Uses the room again of those that were read or dropped. No other thread may be at work.
-   * @param head the next state to be expanded
-   * @param mover this thread, or all of them
-   * @returns the state at which it is time for that again
+   * Reclaims the space of consumed sets, and restarts the queue if it was dropped. All workers must be idle.
+   * @param head ID of the next state to expand
+   * @param mover the module or worker pool that copies the bytes
+   * @returns the state ID at which to call this again
    */
   abstract tidy(head: number, mover: Mover): number
 
-  /** They are lost where the memory has grown. */
+  /** Returns whether the queue is still valid for `states`. Growing the memory invalidates it. */
   isFor(states: LoopStates): boolean {
     return states === this.states && states.memory.places === this.places
   }
@@ -51,7 +51,7 @@ export abstract class SleepSets {
   }
 }
 
-/** All in the memory of the loop. */
+/** A sleep-set queue held entirely in linear memory. */
 export class HeldSleepSets extends SleepSets {
   #tidyAt = 0
 

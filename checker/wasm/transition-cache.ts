@@ -1,10 +1,8 @@
 /**
- * What the compiled loop knows of the model, in its memory: the lists of successors by what they depend on, what operations make of values, and which
- * states are inside the boundary and violate nothing. The machine finds it out when the loop first asks for it. It begins anew where states are
- * packed anew, where the machine divides successors in another way, and where its memory is full.
+ * The host side of the WebAssembly transition cache.
  *
- * Most answers are written before V8 has optimized anything, while other threads wait for them. So this, and the maps and lists that it writes, go by
- * plain loops where that saves making arrays and closures.
+ * Most entries are written before V8 has optimized this code, while workers wait for them. This file and the maps and lists that it writes
+ * therefore use plain loops wherever that avoids allocating arrays and closures.
  */
 
 import type { Space } from '../engine/space.ts'
@@ -21,53 +19,59 @@ import { KnownFull, line } from './memory.ts'
 import type { EngineQuestions } from './module.ts'
 import { PartsMap } from './parts-map.ts'
 
-/** What a search wants of each state. */
+/** The state space and the checks that the WebAssembly search applies to each state. */
 export interface StateCheck {
   readonly space: Space
   readonly judge: Judge
-  /** How many threads may take part. */
+  /** The maximum number of threads. */
   readonly workers: number
   readonly done: MemoizedFunction<boolean> | null
-  /** Is told of a new state that violates a property, or witnesses one. */
+  /** Called for each new state that violates or witnesses a property. */
   readonly found: (findings: readonly StateFinding[], state: number) => void
 }
 
-/** What a map of lists is for: all successors of a part, or those by one instance of it. */
+/** Identifies what a map of successor lists covers: a whole transition group, or one of its action instances. */
 interface Owner {
   readonly part: number
   readonly instance: number | null
   readonly map: MaskedMap
 }
 
-/** Words of a part, see `PART` in `assembly/places.ts`. */
+/** Words per group descriptor; see `PART` in `assembly/layout.ts`. */
 const partWords = 6
-/** Words before the counts of actions, see `enabled` in `assembly/counts.ts`. */
+/** Words in the cache that precedes the action counts; see `enabled` in `assembly/counts.ts`. */
 const setWords = 2 * 256
 const [no, yes] = [1, 2]
 
+/**
+ * Caches successor lists, operation results, boundary results and property verdicts in linear memory. Each `ask...` method handles one kind
+ * of miss by running the JavaScript engine and publishing the result. Only the coordinator writes to the cache.
+ *
+ * The cache must be replaced when the state layout changes, when it `isOutdated`, or when it `isFull`.
+ */
 export class Knowledge implements EngineQuestions {
-  /** Whether its memory is full. */
+  /** Whether an allocation has failed. */
   isFull = false
-  /** Whether the machine has given up remembering successors, so that there is nothing to know. */
+  /** Whether the engine has stopped caching a group's successors, so that every lookup would miss. */
   isUseless = false
   readonly #states: LoopStates
   readonly #check: StateCheck
   readonly #values: Int32Array
   readonly #parts: readonly ListPart[]
   readonly #partsAt: number
-  /** How often each part was looked up, as far apart as the parts are. */
+  /** Address of the lookup counters, which have the same stride as the group descriptors. */
   readonly #lookupsAt: number
   readonly #owners: Map<number, Owner> = new Map()
   readonly #byInstance: Map<number, MaskedMap> = new Map()
   readonly #outcomes: KnownOutcomes
   readonly #lists: KnownLists
-  /** By the slots that lists depend on. */
+  /** State masks, keyed by the identity of a list's read set. */
   readonly #masks: Map<readonly number[], Int32Array> = new Map()
   readonly #operations: HashTable
   readonly #operation: Int32Array = new Int32Array(2)
   readonly #judged: KnownVerdicts
   readonly #bounded: PartsMap | null
-  /** Where each thread counts the actions that are enabled. */
+  /** The address of each thread's action counts. */
   readonly #enabled: readonly number[]
 
   constructor(states: LoopStates, check: StateCheck) {
@@ -76,7 +80,7 @@ export class Knowledge implements EngineQuestions {
     this.#states = states
     this.#check = check
     this.#values = new Int32Array(machine.slots)
-    // What the parts are does not depend on the state.
+    // The groups are the same in every state, so any state will do.
     this.#unpack(states.anyState)
     this.#parts = machine.successors.parts(this.#values)
     this.#partsAt = memory.take(partWords * this.#parts.length)
@@ -111,12 +115,12 @@ export class Knowledge implements EngineQuestions {
     return this.#outcomes.hasSets
   }
 
-  /** Whether the machine has divided the successors in another way since, or there are more outcomes than a set can have. */
+  /** Whether the engine has regrouped its transitions, or the outcomes have outgrown the bitset sleep sets. */
   get isOutdated(): boolean {
     return this.#outcomes.isOutgrown || this.#check.space.machine.successors.parts(this.#values) !== this.#parts
   }
 
-  /** Adds what the loop has counted to the counts of the engine. */
+  /** Adds the module's list and action counts to the engine's, and resets them. */
   addCounts(): void {
     const { memory, module } = this.#states
     const { words } = memory
@@ -140,7 +144,7 @@ export class Knowledge implements EngineQuestions {
     const list = instance === null ? successors.of(asked, this.#values) : successors.by(instance, asked, this.#values)
     if (!successors.lists.isKept(list)) {
       successors.lists.discard()
-      // The smaller parts that take its place may be worth remembering.
+      // If the group has just been split, its subgroups may still be worth caching.
       this.isUseless = successors.parts(this.#values) === this.#parts
       return 0
     }
@@ -186,7 +190,7 @@ export class Knowledge implements EngineQuestions {
     try {
       result = values.apply(this.#lists.slotOf.get(operation) as number, operation, value)
     } catch {
-      // The engine in JavaScript comes to the same operation, and knows whose it is.
+      // JavaScript will hit the same error when it expands the state, and can attribute it to an action.
       return 0
     }
     if (!this.#hasRoomForValues()) return 0
@@ -204,7 +208,7 @@ export class Knowledge implements EngineQuestions {
     const reads: number[] = []
     const answer = boundary?.call(this.#values, reads) === false ? no : yes
     return this.#answer(() => {
-      // What only states outside are asked besides would tell apart those inside, too, which are many more.
+      // Do not widen the key for a state outside the boundary. That would lower the hit rate for the far more numerous states inside.
       if (answer === yes || this.#bounded?.knows(reads)) this.#bounded?.set(this.#values, reads, answer)
       return answer
     })
@@ -233,7 +237,7 @@ export class Knowledge implements EngineQuestions {
   }
 
   #answer(tell: () => number): number {
-    // What could not be finished is not gone on with.
+    // The cache filled up during an earlier write. Reject further writes until it is rebuilt.
     if (this.isFull) return 0
     try {
       return tell()
@@ -244,11 +248,11 @@ export class Knowledge implements EngineQuestions {
     }
   }
 
-  /** Whether all values still fit the states' layout, new ones included. */
+  /** Returns whether all value IDs, including new ones, fit the packed state layout. */
   #hasRoomForValues(): boolean {
     const { machine } = this.#check.space
     if (!machine.values.fresh) return true
-    // The engine in JavaScript comes to the same values, and widens the states.
+    // JavaScript will produce the same values when it expands the state, and then widen the layout.
     if (!this.#states.layout.fits()) return false
     machine.adapt()
     return true
@@ -294,7 +298,7 @@ export class Knowledge implements EngineQuestions {
     return map
   }
 
-  /** The machine gives up remembering where most lookups are in vain, and has to know of those that the loop answered. */
+  /** Adds the module's lookup count to the group's statistics, which the engine uses to disable caching if most lookups miss. */
   #countLookups(part: number, { useful }: ListPart): void {
     const { words } = this.#states.memory
     const count = (this.#lookupsAt >>> 2) + partWords * part

@@ -1,7 +1,6 @@
-/** When the compiled loop takes part in a search, and what it works with. */
 import { availableParallelism } from 'node:os'
 
-/** Tests change these, to see the loop at work on small models. */
+/** Thresholds and sizes for the WebAssembly search. Tests lower them to exercise it on small models. */
 export const tuning: {
   from: number
   helpersFrom: number
@@ -22,39 +21,39 @@ export const tuning: {
   bucketBytesMax: number
   sharedBytesMax: number
 } = {
-  /** With how many states the loop takes over: in a smaller search, it would not make up for its start. */
+  /** State count at which WebAssembly takes over. A smaller search would not recoup the start-up cost. */
   from: 20_000,
-  /** And with how many for each list of successors, since it has to be told all of these. */
+  /** States required per cached successor list before it takes over, since every list has to be encoded again. */
   statesPerList: 5,
-  /** After each so many states another thread joins in, if it may: these take time to start, too. */
+  /** One more worker starts for each this many states, up to the limit. Workers also have a start-up cost. */
   helpersFrom: 50_000,
-  /** More threads than cores take turns, and hold each other up. */
+  /** More threads than cores would block each other. */
   threadsMax: availableParallelism(),
-  /** Fewer rounds than these are left to one thread. */
+  /** A range of fewer rounds is expanded by one thread. */
   roundsMin: 4,
-  /** States of a round: few, so that what it works with stays in the processor's caches. */
+  /** States per round. It is small so that the workspace stays in the CPU cache. */
   roundStates: 256,
-  /** After so many states whose verdicts the loop did not know, it can be told how well it remembers them. */
+  /** Number of verdict cache misses before the miss rate is estimated. */
   judgementsMin: 4096,
   hasSleepSets: true,
-  /** What sleep sets may take however few the states are. */
+  /** Bytes always allowed for sleep sets, however few states there are. */
   sleepBytesMin: 2 ** 20,
-  /** Where states are on the disk, sleep sets follow them once they take so much. */
+  /** In a disk-backed search, sleep sets spill in chunks of at least this many bytes. */
   queuedBytesMin: 2 ** 17,
-  /** Whether threads that are no help are left out. */
+  /** Whether to back off to one thread when the workers are too slow. */
   isPaced: true,
-  /** Whether the first thread takes rounds, too. Without it, the others take part however soon a search is over. */
+  /** Whether the coordinator also expands rounds. Turning it off forces the workers to take part even in a short search. */
   isFirstAtWork: true,
-  /** How many partitions each thread adds to a batch of states that are indexed anew, see `assembly/indexing.ts`: 4.5 MB of them. */
+  /** Partitions per thread in each batch of an index rebuild (4.5 MB in total); see `assembly/indexing.ts`. */
   partitionsEach: 16,
-  /** Bytes of memory, step by step. The last is all that WebAssembly can address; what nobody has touched costs nothing. */
+  /** Successive sizes of the linear memory, in bytes. The last is the WebAssembly limit. Untouched pages use no physical memory. */
   memory: [2 ** 29, 2 ** 32 - 2 ** 16],
-  /** Where states are kept elsewhere, so many of those that are expanded next are at hand, and as many new ones may wait to be written. */
+  /** With external storage, the number of frontier states held in memory, and of new states buffered before a flush. */
   windowStates: 2 ** 17,
-  /** What knows those states has memories of so many buckets, of 64 bytes each. */
+  /** Maximum number of 64-byte buckets in a shard of the compact visited set. */
   partBuckets: 2 ** 21,
-  /** States on a disk that would take more bytes than these in the buckets have an index instead. */
+  /** A disk-backed search uses the fingerprint index if the compact set would need more bytes per state than this. */
   bucketBytesMax: 8,
-  /** Threads share states that take so many bytes at most, where these could stay on a disk: not many more fit into the memory of the loop. */
+  /** Maximum bytes of states in a parallel search that could spill to disk instead. Linear memory cannot hold much more. */
   sharedBytesMax: 3 * 2 ** 30,
 }

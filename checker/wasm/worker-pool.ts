@@ -1,6 +1,3 @@
-/**
- * Threads that take part in a search, see `assembly/together.ts`. They know only what the compiled loop has in its memory, and nothing of the model.
- */
 import { availableParallelism } from 'node:os'
 import { Worker } from 'node:worker_threads'
 import { clock } from '../../core/clock.ts'
@@ -14,26 +11,26 @@ import { type EngineQuestions, type IndexWork, instantiate, moduleFor, type Shar
 import { tuning } from './tuning.ts'
 
 const workersMax = 64
-/** A thread takes about 20 MB. There is one at most for so much memory, so that they take little of it from the states. */
+/** Memory budget required per thread. A thread uses about 20 MB, so this leaves most of the budget for states. */
 const bytesPerWorker = 2 ** 27
-/** For more bytes of parts than these, there is no room in the place of a round. */
+/** Maximum bytes of group descriptors. A workspace has no room for the lookup counters of more. */
 const partsMax = 2 ** 16
-/** How often a thread looks for work before it looks at the clock: for about as long as a round takes. */
+/** Number of polls for work before a thread checks the clock. They take about as long as one round. */
 const looks = 2000
 /**
- * For how many milliseconds a thread goes on looking before it sleeps, if each has a core. A virtual core that sleeps may take milliseconds to come back.
- * By then the others have run out of places and sleep, too, and so on in turn.
+ * Milliseconds that a thread spins before it sleeps, if every thread has a core. A sleeping virtual core can take milliseconds to wake. By
+ * then the others have run out of workspaces and sleep too, and the stall repeats.
  */
 const awakeMs = 20
-/** Bytes that would have to move in more steps than these are moved by one thread. */
+/** An overlapping move that would need more parallel phases than this is done by one thread. */
 const movesMax = 16
 
-/** How many of the threads that are asked for may take part in a search with so much memory. */
+/** Limits the requested number of threads by the memory budget and the number of cores. */
 export function workersWithin(bytes: number, asked: number): number {
   return clamp(Math.floor(bytes / bytesPerWorker), 1, Math.min(asked, tuning.threadsMax, workersMax))
 }
 
-/** How many rounds each of so many threads can have at hand: all together `AT_HAND_MAX`, so that they go on for long while one has lost its core. */
+/** Returns the workspaces per thread. They add up to at most `IN_FLIGHT_MAX`, enough to keep working while one thread is descheduled. */
 export function placesEach(workers: number): number {
   return Math.floor(256 / workers)
 }
@@ -49,7 +46,7 @@ const questions: EngineQuestions = {
   askVerdict: unknown,
 }
 
-/** Plain text, so that it runs wherever the package was bundled into. */
+/** The workers' main loop. It is a string so that it survives bundling. */
 const script = `
 const { module, memory, names, variables, awake, flags } = require('node:worker_threads').workerData
 if (flags !== null) require('node:v8').setFlagsFromString(flags)
@@ -74,47 +71,53 @@ try {
 }
 `
 
-/** States of one level. */
+/** A range [from, to) of states in one BFS level, to expand in parallel. */
 export interface SharedStretch {
   readonly from: number
   readonly to: number
-  /** It ends where there are as many states, or room for no more than `spare`. */
+  /** The phase ends at this many states, or when there is room for fewer than `spare` more. */
   readonly sizeMax: number
   readonly spare: number
 }
 
-/** What some rounds have done. */
+/** Progress since the previous report. */
 export interface RoundsReport {
-  /** How many states they have expanded. */
+  /** The number of states expanded. */
   readonly expanded: number
-  /** The first of the states that they have found, and the address of the parents of these. */
+  /** ID of the first new state. `parentsAt` is the address of the new states' parent IDs. */
   readonly first: number
   readonly parentsAt: number
 }
 
 let teams = 0
 
+/**
+ * Starts the worker threads of a parallel BFS, and acts as their coordinator (see `assembly/parallel-bfs.ts` for the protocol). Workers
+ * never load the model: they see only the shared memory, and all their host callbacks return 0.
+ */
 export class Helpers implements IndexWork {
   readonly #states: CompiledStates
   readonly #places: CompiledStates['memory']['places']
   readonly #module: SharedExports
-  /** Another instance, with which this thread works as the others do: they set the variables of theirs anew for each round, and cannot ask. */
+  /**
+   * A second instance, through which the coordinator acts as a worker. Workers overwrite their globals each round and cannot call the host.
+   */
   readonly #own: SharedExports
   readonly #threads: Worker[] = []
   readonly #start: (thread: number) => Worker
   #canStart = true
   #roundStates = tuning.roundStates
   readonly #awake: number
-  /** For how many milliseconds this thread has had nothing to do. */
+  /** Milliseconds that the coordinator has been idle in this phase. */
   #waited = 0
 
-  /** @param workers how many threads there may be, this one among them */
+  /** @param workers the maximum number of threads, including the coordinator */
   constructor(states: CompiledStates, workers: number) {
     const { memory, places } = states.memory
     const module = moduleFor(states.layout.words, 'shared') as object
     const common = { rounds: places.rounds, placesEach: placesEach(workers), team: ++teams }
     this.#states = states
-    // Tests have more threads than cores.
+    // Do not spin if there are more threads than cores, as in tests.
     this.#awake = workers <= availableParallelism() ? awakeMs : 0
     this.#places = places
     this.#module = states.module as SharedExports
@@ -132,7 +135,7 @@ export class Helpers implements IndexWork {
     }
   }
 
-  /** Starts threads until there are so many, this one among them. Whoever cannot start leaves the work to the others. Returns how many there are. */
+  /** Starts workers until there are `workers` threads, including the coordinator, and returns the count. Start-up failures are ignored. */
   growTo(workers: number): number {
     try {
       while (this.#canStart && this.#threads.length + 1 < workers) {
@@ -146,7 +149,7 @@ export class Helpers implements IndexWork {
     return this.#threads.length + 1
   }
 
-  /** Where the memory has grown, they are of no use any more. */
+  /** Returns whether the pool is still valid for `states`. Growing the memory invalidates it. */
   isFor(states: CompiledStates): boolean {
     return states === this.#states && states.memory.places === this.#places
   }
@@ -157,8 +160,8 @@ export class Helpers implements IndexWork {
   }
 
   /**
-   * Expands and stores states, as rounds of `expand` and `settle` would.
-   * @param accept is told of some rounds at a time; tells whether to go on
+   * Runs one parallel phase, with the same result as sequential calls to `expand` and `settle`.
+   * @param accept called with each batch of accepted rounds; returns false to end the phase
    */
   explore({ from, to, sizeMax, spare }: SharedStretch, accept: (report: RoundsReport) => boolean): SharedRun {
     const module = this.#module
@@ -190,7 +193,7 @@ export class Helpers implements IndexWork {
       isBroken = module.close() !== 0
       report()
     }
-    // Smaller rounds may get through where states have very many successors.
+    // Halve the round size when a workspace overflows, as it does if states have many successors, and grow it back gradually.
     if (!isBroken) this.#roundStates = Math.min(Math.ceil(1.25 * this.#roundStates), tuning.roundStates)
     else if (module.isCrowded.value !== 0) this.#roundStates = Math.ceil(this.#roundStates / 2)
     const helped = 1 - Math.min(1, this.#own.expanded.value / Math.max(1, reached - from))
@@ -200,7 +203,7 @@ export class Helpers implements IndexWork {
   move(to: number, from: number, bytes: number): void {
     const by = Math.abs(to - from)
     if (bytes > movesMax * by) this.#module.move(to, from, bytes)
-    // From the end that they move towards, as many at a time as none of them is overwritten.
+    // Copy in non-overlapping chunks, starting at the end nearest the destination.
     else
       for (let done = 0; done < bytes; done += by) {
         const some = Math.min(by, bytes - done)
@@ -233,7 +236,7 @@ export class Helpers implements IndexWork {
     this.#module.shut()
   }
 
-  /** Takes steps, and waits where there has been none to take for a while. */
+  /** Calls `step` until `isDone`, and blocks when it has made no progress for `spinPolls` calls. */
   #until(isDone: () => number, step: () => boolean): void {
     const tryToGoOn = (): boolean => isDone() !== 0 || step()
     for (let idle = 0; isDone() === 0; idle++) {
@@ -244,7 +247,7 @@ export class Helpers implements IndexWork {
     }
   }
 
-  /** Tries to go on for a while, and then sleeps until another thread has done something. */
+  /** Spins on `tryProgress` for up to `#spinMs`, then sleeps until a worker wakes the coordinator. */
   #waitFor(tryToGoOn: () => boolean): void {
     const started = clock.wall()
     for (let now = started; now - started < this.#awake; now = clock.wall()) {

@@ -1,6 +1,16 @@
 /**
- * Several threads at the index. A candidate that is not among the states claims an entry, which then tells where the candidate is. Of those that are the
- * same state, the first in the order of the search keeps it, whichever came first in time. So the same ones are new as with one thread.
+ * Lock-free, deterministic deduplication of successors in the shared hash index.
+ *
+ * A candidate that is not a visited state claims an index entry by writing its claim number there. An entry goes through these states:
+ *
+ *     empty -> claim -> earlier claim (any number of times) -> state ID
+ *
+ * Invariants:
+ * - Among equal candidates, the earliest in BFS order (lowest parent ID, then lowest address) ends up with the entry, whichever thread
+ *   arrived first. The parallel search therefore assigns the same IDs and parents as the sequential one.
+ * - Claims change only by compare-and-swap, and the tag of an entry never changes while threads are running.
+ * - Once all claims have settled, a candidate's `HELD` field is the address of its entry, or 0 if it is a duplicate.
+ * - Only `withdraw` empties an entry, and only when all other threads are idle.
  */
 
 import { after } from './hashes'
@@ -10,15 +20,16 @@ import { fourthOf, isAt, STATE, thirdOf } from './packed'
 import { candidateOf } from './places'
 import { claimCount, entryCount, index, numberAt, states, tagOf } from './states'
 
-/** What `claim` gives for a candidate that is not new, and for one that has taken the entry from no other. */
+/** Result of `claim`: the candidate equals a visited state or an earlier candidate. */
 export const KNOWN: usize = 0
+/** Result of `claim`: the candidate took an empty entry. */
 export const EMPTY: usize = 1
 
 /**
- * For a candidate that was fetched. Nearly all of them need no more than one look at their entry.
- * @param number what an entry says that stands for the candidate, without its tag
- * @param shift what makes a tag of a hash
- * @returns `KNOWN`, `EMPTY`, or the candidate that has lost its claim to this one
+ * Claims an index entry for a candidate that `fetch` has prepared. This is the fast path, which needs a single probe.
+ * @param claimValue the value that identifies the candidate in an entry, without the tag
+ * @param shift the left shift that turns a hash into a tag
+ * @returns `DUPLICATE`, `EMPTY`, or the address of the later candidate that was displaced
  */
 export function claim(candidate: usize, number: u32, shift: u32): usize {
   const tag = load<u32>(candidate, HASH) << shift
@@ -39,7 +50,7 @@ export function claim(candidate: usize, number: u32, shift: u32): usize {
   return contest(candidate, number, tag, at)
 }
 
-/** The general case of `claim`, from this entry on. */
+/** Implements the slow path of `claim`: probes linearly from entry `first` and resolves conflicts with other claims. */
 function contest(candidate: usize, number: u32, tag: u32, first: u32): usize {
   const entries = entryCount
   const w0 = load<u32>(candidate)
@@ -62,8 +73,8 @@ function contest(candidate: usize, number: u32, tag: u32, first: u32): usize {
         const parent = load<u32>(candidate, PARENT)
         const other = atomic.load<u32>(rival + PARENT)
         isLater = parent > other || (parent === other && candidate > rival)
-        // The rival may have been stored meanwhile, and its place used again. Then the entry has changed for good: it only ever passes to an earlier
-        // claim, or to a number.
+        // The rival's round may have been stored since we read the entry, and its workspace reused. Rereading the entry detects this. There
+        // is no ABA problem, because an entry only passes to an earlier claim or to a state ID.
         if (atomic.load<u32>(address) !== entry) continue
       }
       if (!isSame) {
@@ -82,7 +93,7 @@ function contest(candidate: usize, number: u32, tag: u32, first: u32): usize {
   }
 }
 
-/** As `isAt`, but read before anything that is read after it. */
+/** Compares like `equalsState`, but with atomic loads, so that the reads are ordered before the entry is reread. */
 function isCandidate(address: usize, a: u32, b: u32, c: u32, d: u32): bool {
   return (
     atomic.load<u32>(address) === a &&
@@ -92,16 +103,19 @@ function isCandidate(address: usize, a: u32, b: u32, c: u32, d: u32): bool {
   )
 }
 
-/** Makes the entry that a candidate holds tell its number, once all threads can see the state. Nobody else writes that entry any more. */
+/**
+ * Replaces a candidate's claim with its state ID. The state must already be visible to all threads. A plain store is enough: all earlier
+ * rounds are numbered, so no candidate can displace this one.
+ */
 export function confirm(candidate: usize, id: u32): void {
   store<u32>(load<usize>(candidate, HELD), tagOf(load<u32>(candidate, HASH), entryCount) | (id + 1))
 }
 
-/** Takes back the claim of a candidate, if it is still there. No other thread may be at work. */
+/** Removes a candidate's claim if it is still unconfirmed. All other threads must be idle. */
 export function withdraw(candidate: usize): void {
   const address = load<usize>(candidate, HELD)
   if (address === 0 || load<u32>(address) === 0 || numberAt(address) < entryCount) return
-  // The states after it are entered anew, since they would not be found beyond a gap.
+  // Reinsert the states in the rest of the cluster, since linear probing stops at the first empty entry.
   for (let at = <u32>((address - index) >> 2); load<u32>(index + 4 * at) !== 0; at = after(at, entryCount)) {
     const id = numberAt(index + 4 * at)
     store<u32>(index + 4 * at, 0)

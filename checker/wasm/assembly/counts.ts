@@ -1,23 +1,25 @@
-/** What is counted of the states that are done: their successors, the actions that are enabled in them, and the lists that were the answer. */
+/** Statistics about expanded states: successor counts, action coverage, and hits per cached successor list. */
 import { Expansion } from './heads'
 import { actionWords, LIST } from './places'
 
-/** In how many states each action is enabled. Before these counts are 256 sets of the first 32 actions, each with a number of states. */
+/** Address of the per-action counts of states in which the action is enabled. The 256-entry cache of `countActions` lies just below it. */
 export let enabled: usize = 0
-/** How far the counts of one thread are from those of the next: of actions, and of lists. */
+/** Byte distance between the action counters of consecutive threads. */
 export let enabledApart: usize = 0
+/** Byte distance between the list hit counters of consecutive threads. */
 export let countersApart: usize = 0
 let counters: usize = 0
 const SETS: usize = 8 * 256
 
-// Counted from when the host sets them to 0.
+// The host reads these counters and resets them to 0.
 export let generated: u32 = 0
 export let terminal: u32 = 0
+/** Number of successors outside the boundary. */
 export let cut: u32 = 0
-/** The first state with a successor outside of the boundary, or -1. */
+/** ID of the first state with a successor outside the boundary, or -1. */
 export let edge: i32 = -1
 
-/** Counts a state that is done. */
+/** Adds a fully expanded state to the statistics. */
 export function count(head: Expansion, id: u32): void {
   use(head.lists, head.listsEnd)
   addCounts(head.successors, head.successors === 0 ? 1 : 0, head.outside, id)
@@ -36,13 +38,13 @@ export function countAnew(): void {
   edge = -1
 }
 
-/** Counts where one of several threads does: those of its actions are at an address, and those of lists so far behind the first thread's. */
+/** Selects this thread's counters: `actions` is an address, and `lists` is a byte offset from the coordinator's list counters. */
 export function countIn(actions: usize, lists: usize): void {
   enabled = actions
   counters = lists
 }
 
-/** Counts lists that were the answer for one state, and the actions that are enabled in it. */
+/** Counts one hit for each of a state's successor lists, and counts the actions that they enable. */
 function use(from: usize, to: usize): void {
   const own = SHARED ? counters : 0
   if (actionWords === 1) {
@@ -63,13 +65,16 @@ function use(from: usize, to: usize): void {
   }
 }
 
-/** Not in the list itself: other threads that read it would have to fetch it anew each time. */
+/** Counts a hit. The counter is stored apart from the list, because writing to the list would invalidate it in other cores' caches. */
 function countUse(list: usize, own: usize): void {
   const counter = load<usize>(list) + own
   store<u32>(counter, load<u32>(counter) + 1)
 }
 
-/** Counts one more state in which these of 32 actions are enabled. Neighbours have the same sets: some are kept with their counts. */
+/**
+ * Counts one state for each action in a 32-bit set. Consecutive states tend to enable the same set, so counts accumulate in a direct-mapped
+ * cache of sets and are added to the actions on eviction.
+ */
 function countActions(set: u32): void {
   const entry = enabled - SETS + 8 * <usize>((set * 0x9e3779b1) >>> 24)
   const known = load<u32>(entry)
@@ -89,7 +94,7 @@ function addSet(set: u32, states: u32, counts: usize): void {
   }
 }
 
-/** Adds the counts that are kept with sets to those of the actions, which are at this address. */
+/** Flushes the cache of `countActions` into the per-action counts at `counts`. */
 export function countEnabled(counts: usize): void {
   for (let entry = counts - SETS; entry < counts; entry += 8) {
     addSet(load<u32>(entry), load<u32>(entry, 4), counts)

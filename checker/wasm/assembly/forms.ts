@@ -1,19 +1,23 @@
 /**
- * The form of an orbit, for a search by symmetry: the least of the images of a state, which are what it becomes by each permutation of its processes.
- * A state is cut into pieces of some bits. For each value of a piece, a row has what that piece adds to each image (`image-tables.ts`).
+ * Computes canonical forms for symmetry reduction. The canonical form of a state is the least of its images under all process permutations.
+ *
+ * A packed state is split into short bit fields called pieces. For each value of a piece, a table row holds the bits that the piece
+ * contributes to every image (see `image-tables.ts`). An image is the bitwise OR of one row per piece.
  */
 import { fourthOf, STATE, thirdOf, writeState } from './packed'
 import { askImages } from './questions'
 
-/** Of a piece: its word, shift and mask, its rows, and the row for the state at hand. 0: the search is not by symmetry. */
+/**
+ * Address of the piece descriptors, or 0 without symmetry reduction. Each has a word offset, shift, mask, table address and current row.
+ */
 export let pieces: usize = 0
 const PIECE: usize = 20
 export let piecesEnd: usize = 0
 export let imageCount: u32 = 0
-/** The first image is the state itself. In its place, a row has whether it is known. */
+/** Bytes per image in a row. Image 0 is the identity, so its position holds a flag instead: nonzero once the row is filled. */
 const IMAGE: usize = WORDS > 2 ? 16 : 8
 
-/** Where the next successor is noted that the boundary cuts off, and where these must end. 0: the host has no use for them. */
+/** Write cursor of the buffer of successors pruned by the boundary, or 0 if the host does not need them. The buffer ends at `beyondEnd`. */
 export let beyond: usize = 0
 export let beyondEnd: usize = 0
 
@@ -31,7 +35,7 @@ export function isBySymmetry(): bool {
   return KEPT ? pieces !== 0 : false
 }
 
-/** Writes the form of the state at an address. Returns how many states its orbit has. */
+/** Writes the canonical form of the state at `state` to `to`, and returns the size of its orbit. */
 export function writeForm(state: usize, to: usize): u32 {
   const first = pieces
   const last = piecesEnd

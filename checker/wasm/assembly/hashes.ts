@@ -1,6 +1,7 @@
-/** The hash of the words of a state, and the entries of an index at which it is looked for. */
+/** State hashing and linear probing. */
 import { fourthOf, thirdOf } from './packed'
 
+/** Hashes the words of a state. With the other words fixed, the hash is a bijection of `a`, which `visited.ts` relies on. */
 export function mixed(a: u32, b: u32, c: u32, d: u32): u32 {
   let hash = a * 0x9e3779b1
   hash ^= hash >>> 15
@@ -22,6 +23,7 @@ export function hashAt(state: usize): u32 {
   return mixed(load<u32>(state), load<u32>(state, 4), thirdOf(state), fourthOf(state))
 }
 
+/** Returns the first entry to probe for a hash, chosen by its upper bits. */
 export function homeOf(hash: u32, entries: u32): u32 {
   return <u32>((<u64>hash * <u64>entries) >>> 32)
 }

@@ -1,7 +1,7 @@
-/** What is noted of the states that a round expands, and of their successors. */
+/** Memory layout of the records that a round writes for each expanded state and for each of its successors. */
 import { STATE } from './packed'
 
-/** Of a state: where its candidates, its steps and its lists are. */
+/** The result of expanding one state: the address ranges of its candidates, steps and successor lists, and its counts. */
 export class Expansion {
   candidates: usize = 0
   candidatesEnd: usize = 0
@@ -9,14 +9,14 @@ export class Expansion {
   stepsEnd: usize = 0
   lists: usize = 0
   listsEnd: usize = 0
-  /** Where the sleep set of the next state is. */
+  /** End of this state's sleep set, which is the start of the next state's. */
   sleepEnd: usize = 0
   successors: u32 = 0
-  /** How many of them are outside of the boundary. */
+  /** Number of successors outside the boundary. */
   outside: u32 = 0
-  /** Whether one of them may be new, and has no known verdict. */
+  /** Whether a successor that may be new has no cached property verdict. */
   isUnjudged: bool = false
-  /** The set of sleeping outcomes that lead outside or nowhere. */
+  /** Bitset of sleeping outcomes that are self-loops or leave the boundary here. Successors do not inherit them. */
   idle: u64 = 0
 }
 
@@ -26,9 +26,12 @@ export function headAt(heads: usize, number: u32): Expansion {
   return changetype<Expansion>(heads + <usize>number * HEAD)
 }
 
-// Of a candidate, a successor that may be new: its words, their hash, and the step; or the outcome, and the set of those that need not be taken there
-// if they commute with it. `fetch` adds the entry of the index from which it is looked for. With several threads, `claim` replaces that by the address
-// of the entry that it holds, or 0, and the number of its parent follows.
+// Field offsets of a candidate, which is a successor that may be new. The packed state comes first.
+// - TAKEN: the outcome that produced it, or without bitset sleep sets the address of its step.
+// - EARLIER: the outcomes that may sleep in it if they commute with TAKEN (bitset sleep sets only).
+// - ENTRY: the index entry at which probing starts, set by `fetch`.
+// - HELD: overwrites ENTRY in a parallel search, with the address of the claimed entry or 0.
+// - PARENT: the parent's ID (parallel search only).
 export const HASH: usize = STATE
 export const TAKEN: usize = STATE + 4
 export const EARLIER: usize = STATE + 8

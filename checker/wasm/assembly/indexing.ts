@@ -1,6 +1,6 @@
 /**
- * Makes the index anew. Several threads do it batch by batch: they sort the states of a batch by the ranges of the index in which their searches begin,
- * and then each range is filled by one thread. So no state is hashed twice, and no entry is shared among cores.
+ * Rebuilds the hash index. The parallel rebuild works in batches of two phases: threads first partition the batch's states by index range,
+ * and then each range is filled by a single thread. States are hashed once, except on overflow, and no two cores write the same entry.
  */
 
 import { after, hashAt, homeOf } from './hashes'
@@ -9,24 +9,24 @@ import { scratch } from './places'
 import { fetchToRead } from './prefetch'
 import { entryCount, index, keepLoads, numberAt, size, states, tagOf } from './states'
 
-/** How many entries are fetched together, since filling one has to wait for it. */
+/** Number of entries prefetched together, so that their cache misses overlap. */
 const PREFETCHED: u32 = 64
-/** Of a state that is to be entered: where its search begins, and its entry. */
+/** Bytes per pending insertion: the home position and the entry value. */
 const PAIR: usize = 8
-/** Many more than threads, so that a slow one takes fewer of them. The upper bits of a hash tell the range. */
+/** The upper bits of a hash select its range. There are many more ranges than threads, so that a slow thread takes fewer. */
 const RANGE_BITS: u32 = 7
 export const RANGES: u32 = 1 << RANGE_BITS
-/** How many states are sorted at a time. They make a partition: where the pairs of each range end, and then these pairs. */
+/** States per partition. A partition holds the end address of each range's pairs, followed by the pairs. */
 export const PARTITION_STATES: u32 = 2 ** 15
 const PARTITION_HEAD: usize = 4 * RANGES
-/** Bytes for the pairs of a range: two standard deviations above their mean, so that one state in 2,000 has no room. */
+/** Capacity of a range within a partition: two standard deviations above the mean, so about one state in 2,000 overflows. */
 const RANGE_BYTES: usize = PAIR * 288
 export const PARTITION: usize = PARTITION_HEAD + <usize>RANGES * RANGE_BYTES
-/** Of the states of a batch that had no room in their partition, or in their range of the index. There are some thousands at most. */
+/** Capacity of the list of states that overflowed their partition or their index range. A batch has a few thousand at most. */
 const OVERFLOW_MAX: u32 = 2 ** 16
 export const OVERFLOW: usize = 4 + 4 * OVERFLOW_MAX
 
-/** Empties the index, and enters all states. */
+/** Clears the index and reinserts all states on one thread. */
 export function indexStates(): void {
   const all = states
   const entries = entryCount
@@ -46,8 +46,9 @@ function writePair(pair: usize, hash: u32, id: u32, entries: u32, shift: u32): v
 }
 
 /**
- * Writes no entry from `end` on.
- * @param overflow a count, and room for the numbers of the states that are left to `indexOverflow`; 0 if no other thread is at work
+ * Inserts the pairs between `from` and `to`. A pair whose probe reaches entry `end` is deferred, or without an overflow list inserted by
+ * `indexState`.
+ * @param overflow address of the list for `indexOverflow` (a count, then state IDs), or 0 if no other thread is running
  */
 function enter(from: usize, to: usize, end: u32, overflow: usize): void {
   const table = index
@@ -63,7 +64,7 @@ function enter(from: usize, to: usize, end: u32, overflow: usize): void {
   keepLoads(touched)
 }
 
-/** Makes a partition of some states. */
+/** Hashes the states with IDs in [from, to) and groups them by range in `partition`. */
 export function sortStates(from: u32, to: u32, partition: usize, overflow: usize): void {
   const all = states
   const entries = entryCount
@@ -90,12 +91,12 @@ export function emptyRange(range: u32): void {
   memory.fill(index + 4 * <usize>firstOf(range), 0, 4 * <usize>(firstOf(range + 1) - firstOf(range)))
 }
 
-/** Where a batch of so many states has one for every other line of the cache, all lines in order come sooner than those in any order. */
+/** Prefetches a whole range if the batch will touch about half its cache lines, since sequential reads then beat random ones. */
 export function fetchRange(range: u32, batch: u32): void {
   if (batch >= entryCount / 32) fetchToRead(index + 4 * <usize>firstOf(range), index + 4 * <usize>firstOf(range + 1))
 }
 
-/** Enters what a partition has for a range. Writes no entry of another range. */
+/** Inserts a partition's pairs for one range, without writing outside that range. */
 export function enterPartition(partition: usize, range: u32, overflow: usize): void {
   const to = load<usize>(partition + 4 * range)
   for (let pair = pairsOf(partition, range); pair < to; pair += <usize>PREFETCHED * PAIR)
@@ -112,12 +113,12 @@ function defer(id: u32, overflow: usize): void {
   store<u32>(overflow + 4 * <usize>number, id, 4)
 }
 
-/** When all ranges have got the other states of a batch. */
+/** Inserts the deferred states. Call it after all ranges of the batch are filled. */
 export function indexOverflow(overflow: usize): void {
   for (let number: u32 = 0; number < load<u32>(overflow); number++) indexState(load<u32>(overflow + 4 * <usize>number, 4))
 }
 
-/** Enters a state that the index does not have. No other thread may be at work. */
+/** Inserts a state that is not yet in the index. All other threads must be idle. */
 export function indexState(id: u32): void {
   const hash = hashAt(states + <usize>id * STATE)
   let at = homeOf(hash, entryCount)

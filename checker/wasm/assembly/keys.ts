@@ -1,6 +1,6 @@
 /**
- * What a state that is kept elsewhere is known by: its words, or in a search by symmetry those of its form. Keys are made for many states at once, so
- * that the processor fetches what they need at the same time.
+ * Visited-set keys for states in external storage. A key is the packed state, or its canonical form under symmetry reduction. Keys are
+ * computed in batches so that their cache misses overlap.
  */
 import { isBySymmetry, writeForm } from './forms'
 import { hashAt } from './hashes'
@@ -8,17 +8,17 @@ import { fourthOf, STATE, thirdOf, writeState } from './packed'
 import { enterPart, fetchPart, spread } from './parts'
 import { askFetch, askKnown } from './questions'
 
-/** Where there is room for those of the candidates of a round. */
+/** Address of the buffer for the keys of a round's candidates. */
 export let keys: usize = 0
-/** Whether the host knows the keys (`kept-index.ts`), instead of `visited.ts`. */
+/** Whether the visited set is the host's fingerprint index instead of `visited.ts`. */
 export let isIndexed = false
 
-// A key has the words of a state, its place among all hashes, and the size of its orbit.
+// Layout of a key: the state's words, its mixed hash, and its orbit size.
 const PLACE: usize = STATE
 const ORBIT: usize = STATE + 4
 export const KEY: usize = STATE + 8
 
-/** Makes the keys of some states, which stand so many bytes apart. Returns what was read only to fetch it. */
+/** Writes the keys of `count` states that lie `stride` bytes apart, and prefetches their buckets. Returns a value for `keepLoads`. */
 export function noteKeys(from: usize, count: u32, apart: usize): u32 {
   const first = keys
   const end = first + <usize>count * KEY
@@ -29,7 +29,7 @@ export function noteKeys(from: usize, count: u32, apart: usize): u32 {
   return touched
 }
 
-/** Whether the state with this key is known, which it is from now on if `isKept`. */
+/** Returns whether a key was already in the visited set. Inserts it if `insert` is set. */
 export function enterKey(key: usize, isKept: bool): bool {
   if (isIndexed) return askKnown(key, isKept)
   return enterPart(load<u32>(key, PLACE), load<u32>(key, 4), thirdOf(key), fourthOf(key), isKept)
@@ -39,7 +39,7 @@ export function orbitOf(key: usize): u32 {
   return load<u32>(key, ORBIT)
 }
 
-/** Replaces some states by their forms. Returns how many states their orbits have. */
+/** Replaces `count` states with their canonical forms in place, and returns the sum of their orbit sizes. */
 export function formAll(from: usize, count: u32): u32 {
   let states: u32 = 0
   if (KEPT) for (const end = from + <usize>count * STATE; from < end; from += STATE) states += writeForm(from, from)

@@ -1,33 +1,33 @@
 /**
- * Looks up what the host has written into hash tables (`hash-table.ts`). 0 stands for: not known yet.
+ * Lookups in the hash tables that the host writes (`hash-table.ts`). A result of 0 is a cache miss.
  *
- * Other threads read an entry while it is written, and in any order, since atomic reads would slow the loop down. That is safe: a word of a key is
- * `BLANK` until it is written, and these threads look for no key that has such a word.
+ * Workers may read an entry while the host is writing it, and they use plain loads because atomic ones would slow the loop. This is safe:
+ * each key word is `BLANK` until written, and workers never look up a key with a `BLANK` word, so a half-written key cannot match.
  */
 import { isAt, STATE } from './packed'
 
-// A masked map: a cell with the address of its block, which has a mask for each word, the number of entries less one, and the entries, each
-// the words of a state as far as the masks go, and a value that is not 0.
+// A masked map is a pointer to a block: one mask per state word, the capacity minus 1, then the entries. An entry is the masked state words
+// followed by a nonzero value.
 const ENTRY: usize = STATE + 4
 const ENTRIES: usize = STATE + 4
-// A map by parts: a cell with the address of its block, which has where the fields of the key's first half start, where those of the second do, and where
-// they end, the number of entries less one, and the entries, each a key of four words and a value. Of a field: the slot's word, shift and mask, a
-// table, and the place in the key. A table has its length, and then for each value of the slot the number of the part's value plus 1.
+// A parts map is a pointer to a block: three addresses that delimit the fields of the key's low and high halves, the capacity minus 1, then
+// the entries (a four-word key and a value). A field is the slot's word offset, shift and mask, a table address, and a bit position in the
+// key. The table holds its length, then the part's value number plus 1 for each slot value.
 const FIELD: usize = 20
 
 const BLANK: u32 = u32.MAX_VALUE
 
-/** Whether a masked map may have a blank word in its key for a state. The keys of other maps have none, see `keyBits` in `parts-map.ts`. */
+/** Returns whether a state could give a masked-map key with a `BLANK` word. Parts maps never have one; see `keyBits` in `parts-map.ts`. */
 export function hasBlank(a: u32, b: u32, c: u32, d: u32): bool {
   return a === BLANK || b === BLANK || c === BLANK || d === BLANK
 }
 
-/** Reads what is written last, and tells that the rest is there. An address needs none of this: what it leads to is read after it anyway. */
+/** Loads a word that the host writes last to publish other data. Pointers can use a plain load, since reads through them depend on it. */
 export function published(address: usize): u32 {
   return SHARED ? atomic.load<u32>(address) : load<u32>(address)
 }
 
-/** Cheap, and good enough for small tables: the upper bits depend on all others. */
+/** Computes a cheap hash that is good enough for small tables. Must match `hash` in `hash-table.ts`. */
 function quick(a: u32, b: u32, c: u32, d: u32): u32 {
   let sum = a * 0x9e3779b1 + b * 0x85ebca6b
   if (WORDS > 2) sum += c * 0xc2b2ae35
@@ -35,7 +35,7 @@ function quick(a: u32, b: u32, c: u32, d: u32): u32 {
   return sum ^ (sum >>> 16)
 }
 
-/** What a masked map has for a state, or 0. */
+/** Looks up a state in a masked map. Returns 0 on a miss. */
 export function find(map: usize, a: u32, b: u32, c: u32, d: u32): u32 {
   const block = load<usize>(map)
   const w0 = a & load<u32>(block)
@@ -53,7 +53,7 @@ export function find(map: usize, a: u32, b: u32, c: u32, d: u32): u32 {
   }
 }
 
-/** The key of some parts of a state, or -1 where a part is not known yet. */
+/** Builds half of a parts-map key from the fields between `from` and `to`. Returns all ones if a slot value is not in its table yet. */
 function keyOf(from: usize, to: usize, state: usize): u64 {
   let key: u64 = 0
   for (let field = from; field < to; field += FIELD) {
@@ -66,7 +66,7 @@ function keyOf(from: usize, to: usize, state: usize): u64 {
   return key
 }
 
-/** What a map by parts has for the state at an address, or 0. */
+/** Looks up the state at `state` in a parts map. Returns 0 on a miss. */
 export function findParts(map: usize, state: usize): u32 {
   const block = load<usize>(map)
   const middle = load<usize>(block, 4)
@@ -90,7 +90,7 @@ export function findParts(map: usize, state: usize): u32 {
   }
 }
 
-/** What a map of operations and values has: the value after the operation plus 1, or 0. */
+/** Looks up the result of applying an operation to a value ID. Returns the resulting ID plus 1, or 0 on a miss. */
 export function applied(map: usize, operation: u32, value: u32): u32 {
   const block = load<usize>(map)
   const mask = load<u32>(block)

@@ -1,9 +1,9 @@
-/** A packed state in memory: 2 to 4 words, of which the latter may not be there. */
+/** Access to packed states of 2 to 4 words. Words beyond `WORDS` read as 0 and are ignored in writes and comparisons. */
 
-/** Its bytes. */
+/** Bytes per packed state. */
 export const STATE: usize = 4 * WORDS
 
-/** Whether the words at an address are these. */
+/** Returns whether the state at `address` consists of the given words. */
 export function isAt(address: usize, a: u32, b: u32, c: u32, d: u32): bool {
   return (
     load<u32>(address) === a &&
@@ -20,7 +20,6 @@ export function writeState(address: usize, a: u32, b: u32, c: u32, d: u32): void
   if (WORDS > 3) store<u32>(address, d, 12)
 }
 
-/** The words that only some states have. */
 export function thirdOf(address: usize): u32 {
   return WORDS > 2 ? load<u32>(address, 8) : 0
 }

@@ -1,8 +1,28 @@
 /**
- * Several threads at a stretch of one level. Each takes the next round, expands it and claims what is new. The first thread gives the rounds their
- * numbers in order, which takes it next to nothing unless the model has to be asked; then each thread stores its own, and the first one accepts
- * them. Whoever finds that another thread is busy with a round goes on with the next one, while it has a free place. The threads also make a larger
- * index together.
+ * The parallel BFS protocol. It produces the same state IDs, parents and counts as the sequential search.
+ *
+ * A phase is a range of states from one BFS level, divided into consecutively numbered rounds. Any thread takes the next round by
+ * incrementing `NEXT_ROUND` and runs it in one of its own workspaces. Only the coordinator (thread 0) can call the model. A round goes
+ * through these stages:
+ *
+ *     FREE     -> CLAIMED   owner: expands the states and claims their successors (`claims.ts`)
+ *     CLAIMED  -> SEIZED    owner or coordinator, by compare-and-swap: locks the round
+ *     SEIZED   -> CLAIMED   owner: has retried the states that missed the cache
+ *     SEIZED   -> NUMBERED  coordinator: resolves remaining misses and assigns the IDs of the new states
+ *     NUMBERED -> STORED    owner: writes the new states and confirms their index entries
+ *     STORED   -> FREE      coordinator: accepts the round, merging its parents, counts and sleep sets
+ *     SEIZED   -> FREE      coordinator, in `close`: abandons the round and withdraws its claims
+ *
+ * Invariants:
+ * - Rounds are numbered and accepted in order. When a round is numbered, all earlier rounds have made their claims, so its winners are
+ *   final.
+ * - Round numbers keep increasing across phases, and the stage word includes the number, so a stale stage is never mistaken for a current
+ *   one.
+ * - A thread does not wait for its round to advance. It starts another while it has a free workspace.
+ * - Memory that workers read does not move between `open` and `close`.
+ *
+ * The coordinator calls `open`, then `numberNext` and `acceptNext` until `isOver`, then `shut`, and keeps accepting until `isQuiet` before
+ * it calls `close`. Phases of other kinds use the same work counter to rebuild the index and to move memory.
  */
 
 import { addCounts, generated } from './counts'
@@ -41,45 +61,48 @@ import { move, resize, size } from './states'
 export { PARTITION_STATES } from './indexing'
 export * from './search'
 
-/** The number of this thread and of its team, and how many places each thread has. */
+/** This thread's index in its pool. The coordinator is 0. */
 export let thread: u32 = 0
+/** ID of the worker pool that this thread belongs to. */
 export let team: u32 = 0
+/** Number of workspaces per thread. */
 export let placesEach: u32 = 0
 
-// What the threads tell each other, in the first 2 KB of the memory; `rounds.ts` has some, too. What is often written has a line of the
-// processor's cache to itself. Rounds are numbered on from stretch to stretch, so that none is taken for another.
-/** The next round that nobody has begun, the first that nobody may begin, and how many their threads have been through once. */
+// Addresses of the shared control words, in the first 2 KB of memory (`rounds.ts` has more). Groups of frequently written words are on
+// separate cache lines.
+/** The next round to start. `ROUND_LIMIT` is the first that must not start, and `ROUNDS_ENDED` counts completed first passes. */
 const BEGUN: usize = 256
 const LIMIT: usize = 260
 const ENDED: usize = 264
-/** Not 0 once a thread has met an error, so that nobody waits for its round. */
+/** Nonzero once a worker has failed, so that the coordinator does not wait for its round. */
 const FAILED: usize = 268
-// Two bells, each a word that is waited for and how many do so: for the first thread, and for the others. Threads wait in JavaScript: in Node 20, a loop
-// that waited in WebAssembly went on with other values in its variables.
+// Two futexes, for the coordinator and for the workers. Each is a sequence word followed by a count of waiters. Threads wait in JavaScript,
+// because on Node 20 a loop that waited in WebAssembly resumed with corrupted locals.
 export const FIRST_BELL: usize = 384
 export const OTHERS_BELL: usize = 448
-/** The team whose turn it is: threads of an earlier one may take a while to end. */
+/** ID of the active pool. Threads of an earlier pool may still be running while they are terminated. */
 const TEAM: usize = 640
 const STRETCH: usize = 644
 const TOLD: usize = 768
-/** The places of the rounds at hand, by the ends of their numbers. */
+/** Ring buffer with the workspace address of each round in flight, indexed by round number modulo `IN_FLIGHT_MAX`. */
 const AT_HAND: usize = 1024
 const AT_HAND_MAX: u32 = 256
 
+/** The work that the threads currently share. The coordinator writes it before it raises `ROUND_LIMIT`. */
 class Stretch {
   task: u32 = 0
-  /** Its first round, and its states, ranges or bytes: all, and those of one round. */
+  /** The first round number. Rounds cover [from, to) in steps of `each`; the unit is states, index ranges or bytes, depending on `task`. */
   first: u32 = 0
   from: u32 = 0
   to: u32 = 0
   each: u32 = 0
-  /** Of expanding: where its sleep sets begin. With more states than `room`, no round is begun. */
+  /** For `EXPANDING`: the sleep set of the first state. No round starts while more than `room` states are reserved. */
   sleep: usize = 0
   room: u32 = 0
-  /** Of entering: the states of the batch. */
+  /** For `INSERTING`: the state IDs of the batch. */
   batchFrom: u32 = 0
   batchTo: u32 = 0
-  /** Of moving. */
+  /** For `MOVING`: destination minus source, in bytes. */
   distance: usize = 0
 }
 
@@ -88,53 +111,58 @@ const SORTING: u32 = 1
 const ENTERING: u32 = 2
 const MOVING: u32 = 3
 
-// How far the round in a place has come.
+// Stages of a round. Its stage word is `STAGES * roundNumber + stage`.
 const FREE: u32 = 0
 const CLAIMED: u32 = 1
-/** Its thread tries it again, or the first one numbers it or gives it up. */
+/** Locked, either by the owner to retry the round or by the coordinator to number or abandon it. */
 const SEIZED: u32 = 2
 const NUMBERED: u32 = 3
 const STORED: u32 = 4
 const STAGES: u32 = 8
 
-/** Rounds are reported once they have found so many states, and before the count of their successors can overflow. */
+/** Accepted rounds are reported to the host after this many new states, or before the successor count can overflow. */
 const REPORT_STATES: u32 = 2 ** 12
 const REPORT_SUCCESSORS: u32 = 2 ** 30
 
-// Of the first thread: the next round to number and to accept, and the first that was not begun, once that is certain.
+// Coordinator state: the next round to number, the next to accept, and (after `shut`) the first that was never started.
 let numbered: u32 = 0
 let accepted: u32 = 0
 let last: u32 = 0
-/** The next round to seize, so that its thread does not try it again. */
+/** The next round for the coordinator to lock against retries. */
 let seized: u32 = 0
 let isShut = false
-/** The number of the next new state, and with how many the stretch ends. */
+/** The ID for the next new state. The phase ends when it reaches `sizeMax`. */
 let nextState: u32 = 0
 let sizeMax: u32 = 0
-/** Where it works by itself, and the sleep set that it would go on with. */
+/** The coordinator's sequential workspace and sleep-set cursor, which `close` restores. */
 let own: usize = 0
 let ownSleep: usize = 0
-/** The round after which the stretch has ended early, if it has. */
+/** Workspace of the round that ended the phase early, or 0. */
 let broken: usize = 0
-/** The address of the parents that are not reported yet. It is that of the first thread's own candidates, of which it has none in a stretch. */
+/** Address of the parent IDs not yet reported. It reuses the coordinator's candidate buffer, which is idle during a phase. */
 export let newParents: usize = 0
 let isDue = false
-/** The first state that is not accepted yet. */
+/** The first state whose expansion has not been accepted. */
 export let reached: u32 = 0
 
-// Of the others: the stretch that they are in, and the state whose sleep set is the next.
+// Worker state: the first round of the phase it last worked on, and the state that its sleep-set cursor points to.
 let lastStretch: u32 = u32.MAX_VALUE
 let passed: u32 = 0
-/** Its places from this one on are free. Most of them are needed only while another thread has lost its core. */
+/** This thread's workspaces from this index on are free. Most are needed only while another thread is descheduled. */
 let placesUsed: u32 = 0
-/** Counted from when the host sets it to 0. */
+/** Number of states expanded by this instance since the host reset it. */
 export let expanded: u32 = 0
 
 function stretch(): Stretch {
   return changetype<Stretch>(STRETCH)
 }
 
-/** Lets all threads expand states of one level. Until `close`, nothing that they read may move. */
+/**
+ * Starts a phase that expands the states in [from, to), `each` per round. Memory that workers read must not move until `close`.
+ * @param states the state count at which the phase ends
+ * @param room no round starts while more states than this are reserved
+ * @param roomMax the hard limit on reserved states
+ */
 export function open(from: u32, to: u32, each: u32, states: u32, room: u32, roomMax: u32): void {
   own = scratch
   newParents = candidates
@@ -150,12 +178,13 @@ export function open(from: u32, to: u32, each: u32, states: u32, room: u32, room
   begin(EXPANDING, from, to, each)
 }
 
-/** For a batch of states, see `indexing.ts`. */
+/** Starts a phase that partitions a batch of states for the index rebuild (see `indexing.ts`). */
 export function openSorting(from: u32, to: u32): void {
   store<u32>(overflow(), 0)
   begin(SORTING, from, to, PARTITION_STATES)
 }
 
+/** Starts a phase that inserts the partitioned batch into the index, one range per round. */
 export function openEntering(from: u32, to: u32): void {
   stretch().batchFrom = from
   stretch().batchTo = to
@@ -166,19 +195,19 @@ export function closeBatch(): void {
   indexOverflow(overflow())
 }
 
-/** There are no rounds while the index is made, so each partition takes the first half of a place. */
+/** Returns the address of a partition. No states are expanded during a rebuild, so each borrows the first half of a workspace. */
 function partitionAt(number: u32): usize {
   if (PARTITION > PLACE / 2) ERROR('a partition would overwrite the stage of its place')
   return rounds + <usize>number * PLACE
 }
 
-/** Where the first place would have its sleep sets. */
+/** Returns the address of the overflow list, which borrows the sleep-set area of the first workspace. */
 function overflow(): usize {
   if (SLEEP + OVERFLOW > PLACE) ERROR('the overflow does not fit into a place')
   return rounds + SLEEP
 }
 
-/** For bytes that move to where none of them is. */
+/** Starts a phase that copies bytes. The source and destination must not overlap. */
 export function openMoving(to: usize, from: usize, bytes: u32): void {
   stretch().distance = to - from
   begin(MOVING, <u32>from, <u32>from + bytes, 2 ** 17)
@@ -199,7 +228,7 @@ function begin(task: u32, from: u32, to: u32, each: u32): void {
   ring(OTHERS_BELL)
 }
 
-/** Numbers the next round, if it is ready. */
+/** Assigns state IDs to the next round if it is claimed. Returns whether it did. Coordinator only. */
 export function numberNext(): bool {
   if (isShut || !seizeNext()) return false
   const round = roundOf(numbered)
@@ -216,8 +245,8 @@ export function numberNext(): bool {
 }
 
 /**
- * Makes the next round part of the search, if it is stored.
- * @param unreported the first state that the host has not heard of
+ * Merges the next round into the search if it is stored. Returns whether it did. Coordinator only.
+ * @param unreported ID of the first state not yet reported to the host
  */
 export function acceptNext(unreported: u32): bool {
   if (!hasCome(accepted, STORED)) return false
@@ -237,37 +266,37 @@ export function acceptNext(unreported: u32): bool {
 }
 
 /**
- * Whether to report the accepted rounds to the host. Only the first thread can, so it reports many at once. A round that needed the model is reported
- * at once, since the engine decides by these counts whether remembering pays.
+ * Returns whether the accepted rounds should now be reported to the host. Reports are batched because they are sequential work. A round
+ * that missed the cache is reported immediately, since the engine uses the counts to decide whether caching pays off.
  */
 export function isReportDue(): bool {
   return isDue
 }
 
-/** Whether the stretch goes no further. */
+/** Returns whether the phase is complete, shut, or out of room for states. */
 export function isOver(): bool {
   if (stretch().task !== EXPANDING) return atomic.load<u32>(ENDED) === load<u32>(LIMIT)
   return isShut || (accepted === atomic.load<u32>(BEGUN) && (accepted === load<u32>(LIMIT) || size > stretch().room))
 }
 
-/** Lets nobody begin anything more. */
+/** Prevents further rounds from starting or being numbered. */
 export function shut(): void {
   if (isShut) return
   isShut = true
   atomic.store<u32>(LIMIT, 0)
-  // Whoever is about to begin a round finds that it has been begun, and so drops what it has read of this stretch.
+  // Consume a round number. A thread that is about to start a round then fails its compare-and-swap and rereads the limit.
   last = atomic.add<u32>(BEGUN, 1)
   atomic.add<u32>(ENDED, 1)
 }
 
-/** Whether nobody is at work, after `shut`. Seizes the rounds that are to be given up, so that it stays like that. */
+/** Returns whether all threads are idle, after `shut`. Locks the unnumbered rounds so that their owners cannot retry them. */
 export function isQuiet(): bool {
   if (accepted !== numbered || atomic.load<u32>(ENDED) !== atomic.load<u32>(BEGUN)) return false
   while (seized < last) if (!seizeNext()) return false
   return true
 }
 
-/** Gives up the rounds that were not numbered, when all is quiet. Returns whether the stretch was broken off. */
+/** Abandons the unnumbered rounds and returns whether the phase ended early. Requires `isQuiet`. */
 export function close(): bool {
   if (broken !== 0) abandon(roundIn(broken))
   for (let number = numbered; number < last; number++) {
@@ -279,10 +308,10 @@ export function close(): bool {
   return broken !== 0
 }
 
-/** Goes on with a round of this thread, or begins the next one. Returns whether there was anything to do. */
+/** Advances one of this thread's rounds, or starts a new one. Returns false if there was nothing to do. */
 export function work(): bool {
   while (placesUsed > 0 && stageIn(ownPlace(placesUsed - 1)) % STAGES === FREE) placesUsed--
-  // The first of the places that are free, since that is most likely to be in the processor's caches.
+  // Prefer the lowest free workspace, which is the most likely to be in the CPU cache.
   let free = placesUsed
   for (let number: u32 = 0; number < placesUsed; number++) {
     const stage = stageIn(ownPlace(number))
@@ -304,7 +333,7 @@ export function work(): bool {
   return true
 }
 
-/** Stores a round of this thread, or tries again what it has left out. Returns whether it was time for that. */
+/** Stores the round if it is numbered, or retries its deferred states if that is worthwhile. Returns whether it did either. */
 function goOn(round: SharedRound, stage: u32): bool {
   if (atomic.load<u32>(TEAM) !== team) return false
   const number = stage / STAGES

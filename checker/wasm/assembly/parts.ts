@@ -1,24 +1,24 @@
 /**
- * The instances of `visited.ts`, which know the states that are kept elsewhere. Each has a part of the hashes, and two functions in a table that all
- * modules share.
+ * Routes visited-set operations to the shards, which are instances of `visited.ts`. Each shard owns a contiguous range of hashes and has
+ * two functions in a table that all modules share.
  */
 
-/** How many there are. */
+/** Number of shards. */
 export let partCount: u32 = 1
 
-/** The upper bits of a hash tell the part and the bucket there, and have to be as good as the lower ones. */
+/** Remixes a hash bijectively to improve its upper bits, which select the shard and the bucket. */
 export function spread(hash: u32): u32 {
   hash *= 0x2c1b3c6d
   return hash ^ (hash >>> 15)
 }
 
-/** Whether the state with this hash, spread, and these words but the first is known. */
+/** Returns whether a state was already visited, and inserts it if `insert` is set. The mixed hash replaces the state's first word. */
 export function enterPart(hash: u32, second: u32, third: u32, fourth: u32, isKept: bool): bool {
   const place = <u64>hash * <u64>partCount
   return call_indirect<bool>(2 * <u32>(place >> 32), <u32>place, second, third, fourth, isKept)
 }
 
-/** Reads what that will need, so that the processor fetches it while others are looked at. */
+/** Prefetches the bucket that `probeShard` will read. Returns a value for `keepLoads`. */
 export function fetchPart(hash: u32): u32 {
   const place = <u64>hash * <u64>partCount
   return call_indirect<u32>(2 * <u32>(place >> 32) + 1, <u32>place)

@@ -1,45 +1,49 @@
-/** Where in the memory the loop finds what is known of the model, and what a round works with. The host sets these addresses. */
+/** Addresses of the transition cache and of the current round's workspace. The host sets them. */
 import { CANDIDATE } from './heads'
 
+/** Address of the transition group descriptors (see `PART`), which end at `partsEnd`. */
 export let parts: usize = 0
 export let partsEnd: usize = 0
-/** How far behind a part its lookups are counted: each thread has a place of its own for this. */
+/** Byte offset from a group descriptor to its lookup counter. In a parallel search, each workspace has separate counters. */
 export let lookups: usize = 0
 export let operations: usize = 0
-/** See `known-verdicts.ts`. */
+/** Pointer to the null-terminated list of maps that cache property verdicts. */
 export let judged: usize = 0
-/** The known answers of the boundary, or 0 if there is none. */
+/** Address of the map that caches the boundary predicate, or 0 if the model has no boundary. */
 export let bounded: usize = 0
-/** Whether the model says where it may end. */
+/** Nonzero if the model has a predicate for valid terminal states. */
 export let hasEnds: u32 = 0
 export let actionWords: u32 = 0
-/** Only the instance that asks the host is safe from meeting an answer that is half written. */
+/** Nonzero in the instance that can call the host. It runs on the thread that writes the cache, so it never sees a half-written entry. */
 export let canAsk: u32 = 0
 
-// Of a part of the successors: its map, or where its arguments are taken from: a table by value, its length, and the slot's word, shift and mask.
+// Bytes per transition group descriptor. The first word is the address of the group's map. If it is 0, the group's instances depend on a
+// slot's value, and the rest is: a table indexed by that value, its length, and the slot's word offset, shift and mask.
 export const PART: usize = 24
-// Of a list: where it is counted how often it was the answer, how many successors it has, how many of them are other states, the set of their outcomes, its actions, and the addresses of the
-// effects that lead to these: an outcome, how many operations, for each word the bits to keep and to set, and for each operation word, shift, mask and
-// number. Few effects are in many lists, so that most of what is read again and again stays in the processor's caches.
+// A successor list has a LIST-byte header: the address of its hit counter, the number of successors, the number of effects (successors that
+// may change the state), and the 64-bit set of their outcomes. The bitset of enabled actions and the effects' addresses follow.
+//
+// An effect has STEP bytes: its outcome, its number of operations, and a keep mask and set mask per state word. Each operation adds a word
+// offset, shift, mask and operation ID. Many lists share few effects, which keeps the hot data in the CPU cache.
 export const LIST: usize = 20
 export const STEP: usize = 8 + 8 * WORDS
 export const OPERATION: usize = 16
 
-// What a round works with, one after the other.
+// The consecutive areas of the current workspace.
 export let scratch: usize = 0
 export let heads: usize = 0
 export let candidates: usize = 0
 export let steps: usize = 0
 export let lists: usize = 0
-/** Of the states that it has found. */
+/** Address of the parent IDs of the round's new states. */
 export let parents: usize = 0
 
-// Several threads have a place for each round at hand: the first of them, their bytes, and how many candidates each has room for.
+// A parallel search has one workspace per round in flight: the address of the first, the bytes in each, and its capacity in candidates.
 export let rounds: usize = 0
 export const PLACE: usize = 2 ** 20
 export const CANDIDATES: u32 = 2 ** 13
 
-/** The number of a candidate of the present place among those of all places. */
+/** Returns the claim number of a candidate in the current workspace. It is unique across workspaces; `candidateOf` is the inverse. */
 export function claimOf(candidate: usize): u32 {
   return <u32>((scratch - rounds) / PLACE) * CANDIDATES + <u32>((candidate - candidates) / CANDIDATE)
 }
@@ -77,7 +81,7 @@ export function setRound(
   parents = firstParent
 }
 
-/** Works in another place from now on, which is divided in the same way. */
+/** Switches to another workspace with the same internal layout. */
 export function workIn(place: usize): void {
   const by = place - scratch
   scratch = place
@@ -88,7 +92,7 @@ export function workIn(place: usize): void {
   parents += by
 }
 
-/** Counts somewhere else from now on how often parts are looked up. */
+/** Redirects the group lookup counters to `counts`. */
 export function countLookupsIn(counts: usize): void {
   lookups = counts - parts
 }

@@ -1,6 +1,6 @@
 /**
- * Fetches lines of the processor's cache ahead, all at once. One that another core has used can take as long to come as a state takes to expand, and
- * a loop that meets them one by one waits for each. WebAssembly has no instruction for this.
+ * Prefetches cache lines by touching them, since WebAssembly has no prefetch instruction. Fetching a line from another core can take as
+ * long as expanding a state, so it pays to overlap the misses.
  */
 import { keepLoads } from './states'
 
@@ -12,7 +12,7 @@ export function fetchToRead(from: usize, to: usize): void {
   keepLoads(touched)
 }
 
-/** What these bytes held is lost. */
+/** Acquires the cache lines in [from, to) for writing. Destroys their contents. */
 export function fetchToWrite(from: usize, to: usize): void {
   for (let at = from; at < to; at += LINE) store<u8>(at, 0)
 }

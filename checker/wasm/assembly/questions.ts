@@ -1,4 +1,7 @@
-/** What the loop asks the host, which asks the model. The answer is 0 where it cannot go on: the engine in JavaScript must then expand the state. */
+/**
+ * Host callbacks, called on a cache miss. A result of 0 means that JavaScript must expand the state, unless noted otherwise. The compiler
+ * uses this file's name as the import namespace.
+ */
 
 export declare function askSuccessors(map: usize, state: usize): usize
 export declare function askArguments(part: usize, value: u32): usize
@@ -6,10 +9,11 @@ export declare function askOperation(operation: u32, value: u32): u32
 export declare function askInside(state: usize): u32
 export declare function askMayEnd(state: usize): u32
 export declare function askCommute(a: u32, b: u32): u32
-/** Tells whether something was found. `place` is that of the first group of properties that knows nothing of the state. */
+/** Checks the properties in a state, and returns nonzero on a violation or witness. `group` is the first verdict map that missed. */
 export declare function askVerdict(state: usize, id: u32, place: u32): u32
-/** Fills a row of `forms.ts`, which is always possible. */
+/** Fills a row of the image tables (see `canonical-form.ts`). Cannot fail. */
 export declare function askImages(piece: u32, value: u32, row: usize): void
-/** Where the host knows keys (`keys.ts`): has it fetch what some of them will need, and tells whether one is known. */
+/** Prefetches a batch of keys in the host's fingerprint index (see `keys.ts`). */
 export declare function askFetch(keys: usize, count: u32, apart: usize): void
+/** Returns whether a key was already in the host's fingerprint index, and inserts it if `insert` is set. */
 export declare function askKnown(key: usize, isKept: bool): bool

@@ -1,6 +1,15 @@
 /**
- * What is done with a round where several threads search. Any thread expands it, as far as everything is known, and claims what may be new. It tries
- * again if much was not known, and the first thread reviews what is left then. The thread that expanded it stores its new states.
+ * The work done on one round of the parallel BFS. `parallel-bfs.ts` describes the stages and which thread performs each.
+ *
+ * The owner expands every state that hits the transition cache, claims the successors, and defers the states that miss. If it deferred
+ * many, it retries them after the coordinator has added to the cache. The coordinator expands the rest in BFS order when it numbers the
+ * round, and the owner then stores the new states.
+ *
+ * Invariants:
+ * - A thread reserves room in `RESERVED` for all its candidates before it claims any, so the index cannot fill up. Numbering releases the
+ *   excess.
+ * - Once all earlier rounds are numbered, `won - lost` is the number of new states among the round's candidates.
+ * - A state is written before its ID appears in the index.
  */
 import { claim, confirm, EMPTY, KNOWN, withdraw } from './claims'
 import { count, countAnew, cut, edge, generated, terminal } from './counts'
@@ -27,67 +36,68 @@ import { expandInto, firstUnjudged, isFinding } from './search'
 import { asleep, asleepNext, commuting, markIn, noteSleep, outcomes, passSleep, sleepAt, sleepFrom, sleepIn, wanted } from './sleep'
 import { entryCount, fetch, keepLoads, states, tagOf } from './states'
 
+/** The header of a round, stored in the middle of its workspace. */
 export class SharedRound {
-  /** Its number, and how far it has come, see `together.ts`. */
+  /** The round number and stage (see `parallel-bfs.ts`). Must be the first field, because it is accessed atomically by address. */
   stage: u32 = 0
-  /** How many of its claims others have taken; these count it. */
+  /** Number of this round's claims that earlier candidates displaced. The displacing thread increments it atomically. */
   lost: u32 = 0
   won: u32 = 0
-  /** Its states: fewer than were planned if the search cannot go on after them. */
+  /** The round expands `count` states starting at this ID. `count` is less than `planned` if the round was cut short. */
   from: u32 = 0
   count: u32 = 0
   planned: u32 = 0
-  /** Where the sleep set of the first one is. */
+  /** Address of the first state's sleep set. */
   sleep: usize = 0
-  /** Where there is room for more. */
+  /** Write cursors of the candidate, step and list buffers. */
   candidatesEnd: usize = 0
   stepsEnd: usize = 0
   listsEnd: usize = 0
-  /** How many candidates it has. */
+  /** Number of states reserved for this round's candidates. */
   reserved: u32 = 0
-  /** How many of its states are left out, how often they were tried again in vain, and how much had been learned at the last try. */
+  /** Number of deferred states. `failures` counts unproductive retries, and `cacheVersion` is `CACHE_VERSION` at the last attempt. */
   leftOut: u32 = 0
   failures: u32 = 0
   learned: u32 = 0
-  /** Whether nothing has to be asked. */
+  /** Whether every lookup hit the cache, so that the round needs no host callback. */
   isPlain: bool = false
-  /** Whether something was found in its last state. */
+  /** Whether the round's last state led to a violation, a witness or the state limit. */
   isFinal: bool = false
-  // From when it is numbered: its new states, and what is known by then of which steps commute.
+  // Set by `numberRound`: the first ID and count of the new states, and the current independence matrix and its size.
   first: u32 = 0
   found: u32 = 0
   commuting: usize = 0
   outcomes: u32 = 0
-  // From when it is stored.
+  // Set by `storeRound`.
   generated: u32 = 0
   terminal: u32 = 0
   cut: u32 = 0
   edge: i32 = 0
-  /** 0 if the sleep sets of its new states had no room. */
+  /** End of the new states' sleep sets, or 0 if they did not fit. */
   asleepEnd: usize = 0
   wantedEnd: usize = 0
 }
 
-// The place of a round. Its first half is divided as that of a single thread. The second has the round itself, pairs of outcomes of which it is not
-// known whether they commute, a mark for each outcome that `known-outcomes.ts` allows, how often parts were looked up, and the sleep sets of new states.
+// Offsets in a workspace. The first half has the sequential layout. The second holds the round header, the pending independence queries,
+// one sleep stamp per outcome (`outcomesMax` in `independence-matrix.ts`), the lookup counters, and the new states' sleep sets.
 const ROUND: usize = PLACE / 2
 export const WANTED: usize = ROUND + 256
 const MARKS: usize = WANTED + 2 ** 12
 const LOOKUPS: usize = MARKS + 4 * 2 ** 11
 export const SLEEP: usize = LOOKUPS + 2 ** 16
 
-/** How many states there would be if all candidates were new, and how many there may be. */
+/** Address of the state count assuming that all candidates in flight are new. `RESERVED_MAX` holds its limit. */
 export const RESERVED: usize = 512
 export const RESERVED_MAX: usize = 516
-/** How often the first thread has made up for states that were left out. */
+/** Address of a counter that the coordinator increments after resolving a round's cache misses. */
 const LEARNED: usize = 576
 
-/** Stands for the number of successors of a state that was left out. */
+/** Marks a deferred state in `Expansion.successors`. */
 const UNKNOWN: u32 = u32.MAX_VALUE
 const NO_ROOM: i32 = -1
-/** A round is tried again where more than one of so many states is left out: these are likely to need the same few answers. */
+/** A round is retried if more than one state in this many is deferred, since they probably missed on the same few entries. */
 const RETRY_ONE_IN: u32 = 32
-/** Of tries in vain. Some states only the first thread can expand, whatever is known: those in which the model is asked whether it may end. */
+/** Limit on unproductive retries. Terminal states that need `askMayEnd` are never cached, so only the coordinator can expand them. */
 const FAILURES_MAX: u32 = 4
 
 export function roundIn(place: usize): SharedRound {
@@ -98,7 +108,7 @@ export function placeOf(round: SharedRound): usize {
   return changetype<usize>(round) - ROUND
 }
 
-/** Expands states whose sleep sets are the next. Those of which something is not known are left out. */
+/** Expands the states in [from, to), deferring those that miss the cache. The sleep-set cursor must point at `from`. */
 export function expandRound(round: SharedRound, from: u32, to: u32): void {
   workAt(round)
   memory.fill(placeOf(round) + LOOKUPS, 0, partsEnd - parts)
@@ -133,7 +143,7 @@ export function isWorthRetrying(round: SharedRound): bool {
   return RETRY_ONE_IN * round.leftOut > round.count && round.failures < FAILURES_MAX && round.learned !== atomic.load<u32>(LEARNED)
 }
 
-/** Tries the states again that were left out, so that less is left to the first thread. */
+/** Retries the deferred states, to leave less sequential work to the coordinator. */
 export function retryRound(round: SharedRound): void {
   const sleep = asleep
   const before = round.leftOut
@@ -147,7 +157,7 @@ export function retryRound(round: SharedRound): void {
       break
     }
     round.leftOut -= done
-    // The state after these has just failed, or was not left out.
+    // Skip one more state: it either just missed again or was not deferred.
     i += done
   }
   if (RETRY_ONE_IN * (before - round.leftOut) <= round.count) round.failures++
@@ -162,7 +172,7 @@ function workAt(round: SharedRound): void {
   round.learned = atomic.load<u32>(LEARNED)
 }
 
-/** Expands states as `expand` does, and claims their successors. Returns how many, or `NO_ROOM`. */
+/** Expands states up to the first unresolved cache miss and claims their successors. Returns the number expanded, or `NO_ROOM`. */
 function takeIn(round: SharedRound, from: u32, to: u32): i32 {
   const first = headAt(heads, from - round.from)
   const done = expandInto(from, to, first, round.candidatesEnd, round.stepsEnd, round.listsEnd)
@@ -183,12 +193,14 @@ function takeIn(round: SharedRound, from: u32, to: u32): i32 {
   return done
 }
 
-/** Those that win are listed where their parents will be. */
+/**
+ * Claims the candidates between `from` and `to`. Lists the winners in the `parents` buffer, where `storeRound` later writes their parents.
+ */
 function claimAll(round: SharedRound, from: usize, to: usize): void {
   const firstWinner = parents + 4 * <usize>round.won
   const shift = ctz(tagOf(1, entryCount))
   let winner = firstWinner
-  // The first thread has read the parents of an earlier round here, and each claim waits for the writes before it.
+  // The coordinator last read these cache lines, and each atomic claim waits for the preceding writes.
   fetchToWrite(winner, winner + 4 * ((to - from) / CANDIDATE))
   for (let candidate = from, number = entryCount + claimOf(from) + 1; candidate < to; candidate += CANDIDATE, number++) {
     const loser = claim(candidate, number, shift)
@@ -197,7 +209,7 @@ function claimAll(round: SharedRound, from: usize, to: usize): void {
     store<usize>(winner, candidate)
     winner += 4
   }
-  // By themselves, since the processor fetches nothing ahead across a claim.
+  // A separate loop, because the CPU does not load ahead across an atomic claim.
   for (let at = firstWinner; at < winner; at += 4) {
     if (firstUnjudged(load<usize>(at)) < 0) continue
     parentOf(load<usize>(at), round).isUnjudged = true
@@ -210,7 +222,9 @@ function parentOf(candidate: usize, round: SharedRound): Expansion {
   return headAt(heads, load<u32>(candidate, PARENT) - round.from)
 }
 
-/** Tells a round the number of its first new state, when all before it have theirs. It ends where `settle` would. */
+/**
+ * Gives a round's new states the IDs from `first` on, cutting the round short where `settle` would. All earlier rounds must be numbered.
+ */
 export function numberRound(round: SharedRound, first: u32, sizeMax: u32): void {
   const place = placeOf(round)
   for (let part = parts, counts = place + LOOKUPS; part < partsEnd; part += PART, counts += PART)
@@ -223,7 +237,7 @@ export function numberRound(round: SharedRound, first: u32, sizeMax: u32): void 
   round.outcomes = outcomes
 }
 
-/** Asks what was not known, in the order of the search, and lists the winners anew. */
+/** Expands deferred states and checks uncached verdicts in BFS order, then rebuilds the list of winners. Coordinator only. */
 function review(round: SharedRound, sizeMax: u32): void {
   workIn(placeOf(round))
   let id = round.first
@@ -248,26 +262,29 @@ function review(round: SharedRound, sizeMax: u32): void {
   if (round.leftOut > 0) atomic.add<u32>(LEARNED, 1)
 }
 
-/** The first state from this one on that was not left out. */
+/** Returns the index of the first state at or after `first` that is not deferred. */
 function leftOutEnd(round: SharedRound, first: u32): u32 {
   let end = first
   while (end < round.count && headAt(heads, end).successors === UNKNOWN) end++
   return end
 }
 
-/** Of some states that were left out, expands the first, and as many after it as need no question. Returns how many, or `NO_ROOM`. */
+/** Expands a run of deferred states, given as indexes in the round, up to the first unresolved miss. Returns how many, or `NO_ROOM`. */
 function makeUp(round: SharedRound, first: u32, end: u32): i32 {
   sleepAt(first === 0 ? round.sleep : headAt(heads, first - 1).sleepEnd)
   return takeIn(round, round.from + first, round.from + end)
 }
 
-/** Stores the new states of a round that is numbered. Their parents and sleep sets stay in its place. */
+/**
+ * Writes the new states of a numbered round and publishes their IDs. Their parents and sleep sets stay in the workspace until it is
+ * accepted.
+ */
 export function storeRound(round: SharedRound): void {
   const place = placeOf(round)
   workIn(place)
   countAnew()
   sleepIn(place + SLEEP, place + PLACE, place + WANTED, place + MARKS, round.commuting, round.outcomes)
-  // The first thread has read those of an earlier round here. As bits of one number, a sleep set has 8 bytes.
+  // The coordinator last read these cache lines. A bitset sleep set takes 8 bytes.
   fetchToWrite(place + SLEEP, place + SLEEP + 8 * <usize>round.found)
   let id = round.first
   for (let winner = parents; winner < parents + 4 * <usize>round.won; winner += 4) {
@@ -277,7 +294,8 @@ export function storeRound(round: SharedRound): void {
     store<usize>(parents + 4 * <usize>(id - round.first), at)
     if (id++ >= sleepFrom) noteSleep(at, parentOf(at, round))
   }
-  // Whoever finds a number in the index must find its state. The compiler fails on `atomic.fence`; processors let nothing pass these two either.
+  // Memory fence: a thread that finds an ID in the index must also see the state. The compiler fails on `atomic.fence`, but CPUs do not
+  // reorder accesses across an atomic store followed by an atomic load.
   atomic.store<u32>(place, 0)
   keepLoads(atomic.load<u32>(place))
   for (let winner = parents, one = round.first; one < id; winner += 4, one++) {
@@ -294,12 +312,12 @@ export function storeRound(round: SharedRound): void {
   round.wantedEnd = wanted
 }
 
-/** Where the sleep set of the state after a round is. */
+/** Returns the address of the sleep set of the first state after a round. `headsAt` is the offset of `heads` in a workspace. */
 export function sleepAfterRound(round: SharedRound, headsAt: usize): usize {
   return round.count === 0 ? round.sleep : headAt(placeOf(round) + headsAt, round.count - 1).sleepEnd
 }
 
-/** Takes back the claims of a round that were not confirmed. No other thread may be at work. */
+/** Withdraws a round's unconfirmed claims. All other threads must be idle. */
 export function abandon(round: SharedRound): void {
   workIn(placeOf(round))
   for (let candidate = candidates; candidate < round.candidatesEnd; candidate += CANDIDATE) withdraw(candidate)

@@ -1,8 +1,9 @@
 /**
- * The inner loop of breadth-first search over typed memory, in AssemblyScript. It only follows what is known: which successors there are for what
- * is seen of a state, and what an operation makes of a value. Where it meets something new, it asks the host, which asks the model.
+ * The BFS inner loop, in AssemblyScript. It never runs the model: it replays cached successor lists and operation results, and calls the
+ * host on a cache miss.
  *
- * A round expands some states of one level, and then stores what they lead to, state by state, in the order of the search.
+ * A round has two steps. `expand` generates the successors of a batch of states from one level, and `settle` inserts them into the visited
+ * set in BFS order.
  */
 
 import { count } from './counts'
@@ -45,25 +46,26 @@ export * from './places'
 export * from './sleep'
 export * from './states'
 
-/** Whether the last state that could not be expanded had no room in its round. */
+/** Whether the last expansion stopped because a buffer of the round was full. */
 export let isCrowded = false
 
 /**
- * Expands states of one level, as far as everything is known; of the first, the host is asked what is not. Nothing is stored yet.
- * @returns how many were expanded
+ * Generates the successors of the states in [from, to) without storing them. Calls the host only for misses in the first state, and stops
+ * at any later state that misses.
+ * @returns the number of states expanded
  */
 export function expand(from: u32, to: u32): u32 {
   return expandInto(from, to, headAt(heads, 0), candidates, steps, lists)
 }
 
-/** The same from these places on. */
+/** Implements `expand`, writing to the given buffer positions. */
 export function expandInto(from: u32, to: u32, first: Expansion, firstCandidate: usize, firstStep: usize, firstList: usize): u32 {
   let candidate = firstCandidate
   let step = firstStep
   let used = firstList
   let sleep = asleep
   isCrowded = false
-  // Variables that the host can set are read anew each time, unless they are copied.
+  // Copy exported globals to locals, since they would otherwise be reloaded on every use.
   const all = states
   const firstPart = parts
   const lastPart = partsEnd
@@ -102,7 +104,7 @@ export function expandInto(from: u32, to: u32, first: Expansion, firstCandidate:
       }
       sleep += 2
     }
-    // What sleeps, and the steps that were taken so far.
+    // The outcomes that are asleep or already explored in this state.
     let earlier = sleeping
     let idle: u64 = 0
     for (let part = firstPart; part < lastPart; part += PART) {
@@ -110,7 +112,7 @@ export function expandInto(from: u32, to: u32, first: Expansion, firstCandidate:
       let more: u32 = 1
       let next: usize = 0
       if (map === 0) {
-        // The slot's value tells the arguments, each with a map of its own.
+        // The slot's value selects the group's instances, each with its own map.
         const value = (load<u32>(state + load<usize>(part, 12)) >>> load<u32>(part, 16)) & load<u32>(part, 20)
         next = value < published(part + 8) ? load<usize>(load<usize>(part, 4) + 4 * value) : 0
         if (next === 0) {
@@ -137,7 +139,7 @@ export function expandInto(from: u32, to: u32, first: Expansion, firstCandidate:
         used += 4
       }
     }
-    // Lists are followed only now, so that the processor can look them all up at once.
+    // Read the lists only after all lookups, so that the lookups' cache misses overlap.
     let listsFrom = head.lists
     let listsTo = used
     let most: u32 = 0
@@ -149,7 +151,8 @@ export function expandInto(from: u32, to: u32, first: Expansion, firstCandidate:
     if (candidate + <usize>most * CANDIDATE > candidatesMax || step + 4 * most >= stepsMax || !hasRoomBeyond(most))
       return crowded(id - from)
     if (hasSets && boundary === 0) {
-      // Only those in which something is awake, noted where steps would be. There are no more of them than of these.
+      // Keep only the lists with an awake outcome. They fit in the step buffer, which bitset sleep sets do not use, as each has at least
+      // one effect.
       let awake = step
       for (let at = listsFrom; at < listsTo; at += 4) {
         const list = load<usize>(at)
@@ -261,9 +264,9 @@ function crowded(expanded: u32): u32 {
 }
 
 /**
- * Stores the successors of the states that were just expanded. Ends early where there are as many states as `sizeMax`, and where something was
- * found.
- * @returns how many states are done
+ * Inserts the successors of the states just expanded and checks the new ones. Stops after the parent that leads to a violation or witness,
+ * or brings the state count to `sizeMax`.
+ * @returns the number of parents processed
  */
 export function settle(from: u32, expanded: u32, sizeMax: u32): u32 {
   const before = size
@@ -295,13 +298,13 @@ export function settle(from: u32, expanded: u32, sizeMax: u32): u32 {
   return expanded
 }
 
-/** Whether a new state violates a property, or witnesses one. */
+/** Returns whether a new state violates or witnesses a property. Calls the host unless all verdicts are cached. */
 export function isFinding(state: usize, id: u32): bool {
   const place = firstUnjudged(state)
   return place >= 0 && askVerdict(state, id, place) !== 0
 }
 
-/** The place of the first group of properties of which it is not known that it finds nothing in a state, or -1. */
+/** Returns the index of the first verdict map that misses for a state, or -1 if the state is cached as having no findings. */
 export function firstUnjudged(state: usize): i32 {
   const list = published(judged)
   for (let at = list; load<usize>(at) !== 0; at += 4) if (findParts(load<usize>(at), state) === 0) return (at - list) >> 2

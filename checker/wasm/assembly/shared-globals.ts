@@ -1,4 +1,4 @@
-/** What the first thread tells the others: each has variables of its own, and only the memory is shared. */
+/** Copies the coordinator's globals to the workers through shared memory, since WebAssembly globals are private to an instance. */
 import { countersApart, countIn, enabled, enabledApart } from './counts'
 import {
   actionWords,
@@ -38,7 +38,7 @@ class Told {
   countersApart: usize = 0
   commutingSets: usize = 0
   sleepFrom: u32 = 0
-  // How the place of a round is divided.
+  // The layout of a workspace.
   scratch: usize = 0
   heads: usize = 0
   candidates: usize = 0

@@ -1,40 +1,51 @@
 /**
- * Sleep sets: a step that commutes with the one taken leads to a state that is reached on the other way round, too. So it need not be taken in the
- * new state. Steps are known by their outcomes.
+ * Sleep sets (Godefroid), which skip transitions that can only lead to states reached by another path. They remove no states.
+ *
+ * Transitions are identified by outcome numbers. If state s is expanded by a and then by b, and the two commute, a is put to sleep in b(s),
+ * because a(b(s)) is also reached as b(a(s)). The sleep set of a new state is thus the outcomes that were asleep or explored earlier in its
+ * parent and that commute with the outcome taken.
+ *
+ * Invariants:
+ * - Sleep sets form a queue with exactly one set per unexpanded state with an ID of at least `sleepFrom`, in ID order.
+ * - Any subset of a valid sleep set is valid. A worker therefore treats an unknown pair as dependent, and a full queue is simply dropped by
+ *   setting `sleepFrom` to `u32.MAX_VALUE`.
+ * - Outcome 0 commutes with nothing, so it never sleeps.
+ * - A self-loop or a transition that leaves the boundary is not passed on, since the other path does not exist in the search.
  */
 import { EARLIER, Expansion, TAKEN } from './heads'
 import { askCommute } from './questions'
 import { size } from './states'
 
-/** Whether two outcomes commute: a byte for each pair, 1 for no and 2 for yes. */
+/** Address of the `outcomes` by `outcomes` independence matrix. Each byte is 0 (unknown), 1 (dependent) or 2 (commuting). */
 export let commuting: usize = 0
 export let outcomes: u32 = 0
-/** For each outcome, the last state in which it slept, plus 1. */
+/** Address of one stamp per outcome: 1 plus the ID of the last state in which it was asleep. */
 export let stamps: usize = 0
 /**
- * Where there are fewer than 64 outcomes, sets of them are the bits of one number. For each outcome, the set of those that it is known to commute with
- * or not, and of those that it commutes with. 0: there are more.
+ * Address of two 64-bit sets per outcome: the outcomes tested against it, and those that commute with it. It is 0 if there are too many
+ * outcomes for bitsets.
  */
 export let commutingSets: usize = 0
-// Sleep sets of the states that wait, in their order: a count, and that many outcomes; or a set.
+// The queue: the first state that has a sleep set, the read cursor, the write cursor, and the end of the buffer. A sleep set is either a
+// 64-bit bitset, or a 16-bit count followed by that many 16-bit outcomes.
 export let sleepFrom: u32 = 0
 export let asleep: usize = 0
 export let asleepNext: usize = 0
 export let asleepEnd: usize = 0
-/** Where a thread that cannot ask notes the next pair of outcomes that it would like to know about, and where these must end: 0 if it can ask. */
+/** Write cursor for the independence queries that a worker leaves to the coordinator. `wantedEnd` is 0 in the coordinator. */
 export let wanted: usize = 0
 let wantedEnd: usize = 0
 
-/** Marks a step that sleeps. */
+/** Flag on a step whose outcome is asleep. */
 export const ASLEEP: u32 = 0x80000000
 
-/** Notes the sleep set of a candidate that is new. */
+/** Appends the sleep set of a candidate that turned out to be new. */
 export function noteSleep(candidate: usize, parent: Expansion): void {
   if (commutingSets !== 0) sleepWith(load<u32>(candidate, TAKEN), load<u64>(candidate, EARLIER) & ~parent.idle)
   else sleepAfter(load<usize>(candidate, TAKEN), parent.steps, parent.stepsEnd)
 }
 
-/** Notes what need not be done in a new state, which a step of its parent led to: earlier steps, and those that slept there, as far as they commute. */
+/** Appends a sleep set as a list: the parent's steps in [from, to) that commute with `taken` and either precede it or are asleep. */
 function sleepAfter(taken: usize, from: usize, to: usize): void {
   const room = asleepNext + 4 + ((to - from) >> 1)
   if (room > asleepEnd) {
@@ -50,7 +61,7 @@ function sleepAfter(taken: usize, from: usize, to: usize): void {
     const a = step & ~ASLEEP
     let answer = <u32>load<u8>(row + a)
     if (answer === 0) answer = commutes(a, b)
-    // Written in any case: whether it counts is hard to foresee for the processor.
+    // Store unconditionally and advance the cursor conditionally, to avoid an unpredictable branch.
     store<u16>(next, <u16>a)
     next += select<usize>(2, 0, answer === 2 && (at < taken || (step & ASLEEP) !== 0))
   }
@@ -58,7 +69,7 @@ function sleepAfter(taken: usize, from: usize, to: usize): void {
   asleepNext = next
 }
 
-/** The same by sets: notes which of some outcomes commute with the one that led to a new state. */
+/** Appends a sleep set as a bitset: the outcomes in `earlier` that commute with `taken`. */
 function sleepWith(taken: u32, earlier: u64): void {
   if (asleepNext + 8 > asleepEnd) {
     sleepFrom = u32.MAX_VALUE
@@ -70,7 +81,7 @@ function sleepWith(taken: u32, earlier: u64): void {
   asleepNext += 8
 }
 
-/** Asks whether two outcomes commute: 1 for no and 2 for yes. A thread that cannot ask takes it that they do not, and leaves the question. */
+/** Returns 2 if two outcomes commute and 1 if not. A worker cannot call the host, so it records the query and returns 1. */
 function commutes(other: u32, taken: u32): u32 {
   if (SHARED && wantedEnd !== 0) {
     if (wanted < wantedEnd) {
@@ -88,7 +99,7 @@ function commutes(other: u32, taken: u32): u32 {
   return answer
 }
 
-/** Answers a question that another thread has left, unless that was done meanwhile. */
+/** Resolves an independence query recorded by a worker, unless the result is already cached. */
 export function learnCommuting(other: u32, taken: u32): void {
   if (
     commutingSets !== 0
@@ -98,12 +109,12 @@ export function learnCommuting(other: u32, taken: u32): void {
     commutes(other, taken)
 }
 
-/** Passes over a state that the engine in JavaScript has expanded, which found this many new ones. */
+/** Updates the queue after JavaScript has expanded state `id`: drops its sleep set and appends empty ones for the `found` new states. */
 export function skip(id: u32, found: u32): void {
   const hasSets = commutingSets !== 0
   passSleep(id, id + 1)
   if (sleepFrom === u32.MAX_VALUE) return
-  // Those that were known when sleep sets began have none.
+  // States below `sleepFrom` have no sleep set.
   let left = size > sleepFrom ? min(found, size - sleepFrom) : 0
   const bytes = hasSets ? 8 : 2
   if (asleepNext + bytes * left > asleepEnd) {
@@ -119,12 +130,12 @@ export function setSleep(from: u32, sets: usize): void {
   commutingSets = sets
 }
 
-/** Marks somewhere else from now on what sleeps. */
+/** Redirects the sleep stamps to `marks`. */
 export function markIn(marks: usize): void {
   stamps = marks
 }
 
-/** Writes sleep sets and questions somewhere else from now on, by this table of which outcomes commute. */
+/** Sets a worker's output buffers for sleep sets and queries, and the independence matrix that it reads. */
 export function sleepIn(sleep: usize, sleepEnd: usize, pairs: usize, pairsEnd: usize, table: usize, rows: u32): void {
   asleepNext = sleep
   asleepEnd = sleepEnd
@@ -134,7 +145,10 @@ export function sleepIn(sleep: usize, sleepEnd: usize, pairs: usize, pairsEnd: u
   outcomes = rows
 }
 
-/** Adds sleep sets that another thread has written; they end at 0 if it had no room for them. */
+/**
+ * Appends the sleep sets that a worker wrote to [from, to). Drops the queue if they do not fit, or if `to` is 0 because the worker
+ * overflowed.
+ */
 export function appendSleep(from: usize, to: usize): void {
   if (to === 0 || asleepNext + (to - from) > asleepEnd) sleepFrom = u32.MAX_VALUE
   if (sleepFrom === u32.MAX_VALUE) return
@@ -142,12 +156,12 @@ export function appendSleep(from: usize, to: usize): void {
   asleepNext += to - from
 }
 
-/** Goes on with the sleep set at an address. */
+/** Moves the read cursor. */
 export function sleepAt(address: usize): void {
   asleep = address
 }
 
-/** Passes over the sleep sets of some states. */
+/** Advances the read cursor past the sleep sets of the states in [from, to). */
 export function passSleep(from: u32, to: u32): void {
   const first = max(from, sleepFrom)
   if (first >= to) return

@@ -1,7 +1,9 @@
 /**
- * The states by number, and an index by hash. The upper bits of a hash tell the place of its entry. An entry is a number plus 1, and above it the lower bits
- * of the hash. Where states are kept elsewhere (`KEPT`), there are only those that are expanded next and those that were found last; the others
- * are known by their keys (`keys.ts`).
+ * The visited set: an array of packed states by ID, and a hash index with linear probing. The upper bits of a hash select the home entry.
+ * An entry holds the ID plus 1 in its low bits and a tag, the low bits of the hash, above them; 0 is empty.
+ *
+ * With external storage (`KEPT`), memory holds only a window of the frontier and the most recently found states, and membership is tested
+ * by key (`keys.ts`).
  */
 
 import { isBySymmetry } from './forms'
@@ -15,36 +17,36 @@ export { formAll, isIndexed, keys } from './keys'
 export { partCount } from './parts'
 
 export let states: usize = 0
-/** As `states`, for those that are new. */
+/** With external storage, the base address for new states: state `id` is written at `found + id * STATE`. */
 export let found: usize = 0
 export let index: usize = 0
 export let size: u32 = 0
-/** Of the index. */
+/** Capacity of the index. */
 export let entryCount: u32 = 0
-/** So many numbers after those of states stand for candidates, see `claims.ts`. */
+/** Number of entry values above `entryCount` that denote claims instead of state IDs (see `claims.ts`). */
 export let claimCount: u32 = 0
-/** In a search by symmetry, how many states the known ones stand for. */
+/** Under symmetry reduction, the total size of the visited states' orbits. */
 export let represented: f64 = 0
-/** Without a use, the loads that only fetch could be left out. */
+/** A sink for prefetching loads, which the compiler could otherwise remove. */
 export let fetched: u32 = 0
 
 export function keepLoads(touched: u32): void {
   fetched = touched
 }
 
-/** An entry without its number. What is left of any other entry when this is taken from it is too large to be one. */
+/** Returns the tag bits of an entry. XORing an entry with a different tag gives a value too large to be an ID or a claim. */
 export function tagOf(hash: u32, entries: u32): u32 {
   return hash << (32 - clz(SHARED ? entries + claimCount : entries))
 }
 
-/** The number in the entry at an address. */
+/** Returns the state ID in the entry at `address`. A result of `entryCount` or more denotes a claim. */
 export function numberAt(place: usize): u32 {
   return (load<u32>(place) & (tagOf(1, entryCount) - 1)) - 1
 }
 
 /**
- * Reads what storing some candidates will need, all at once, so that the processor fetches it at the same time. Notes with each the first entry
- * that is empty or has its tag. Tags never change, so no other thread can put its state before that one.
+ * Prefetches the entries and states that inserting a range of candidates will read. Sets each candidate's `ENTRY` to the first probed entry
+ * that is empty or has its tag. Tags never change, so no other thread can insert an equal state before that entry.
  */
 export function fetch(from: usize, to: usize): void {
   let touched: u32 = 0
@@ -55,7 +57,7 @@ export function fetch(from: usize, to: usize): void {
   const shift = ctz(tagOf(1, entries))
   for (let candidate = from; candidate < to; candidate += CANDIDATE) {
     const home = table + 4 * homeOf(load<u32>(candidate, HASH), entries)
-    // Looking for a free entry often leads into the next line of the processor's cache.
+    // Probing often runs into the next cache line.
     touched ^= load<u32>(home) ^ load<u32>(home, 40)
   }
   for (let candidate = from; candidate < to; candidate += CANDIDATE) {
@@ -76,7 +78,7 @@ export function fetch(from: usize, to: usize): void {
   fetched = touched
 }
 
-/** The number of the state at an address, which has this hash, or -1. */
+/** Returns the ID of the state at `state`, or -1 if it has not been visited. */
 function numberIn(state: usize, hash: u32): i32 {
   const w0 = load<u32>(state)
   const w1 = load<u32>(state, 4)
@@ -95,10 +97,10 @@ function numberIn(state: usize, hash: u32): i32 {
 }
 
 /**
- * The number of the state at an address, which has this hash. It is new if `size` has grown; there must be room for it.
+ * Inserts a state if it is new, and returns its ID. The caller detects a new state by `size`, and must ensure that there is room.
  *
- * It runs for every candidate. So it searches by itself instead of by `numberIn`, in copies of the variables that say where things are.
- * @param first the entry from which it is looked for
+ * This runs for every candidate, so it inlines the probe of `findState` and takes the globals as arguments.
+ * @param first the entry at which probing starts
  */
 export function put(state: usize, hash: u32, first: u32, all: usize, table: usize, entries: u32): u32 {
   const w0 = load<u32>(state)
@@ -120,7 +122,7 @@ export function put(state: usize, hash: u32, first: u32, all: usize, table: usiz
   return id
 }
 
-/** As `put`, where states are kept elsewhere. This is the number of a new state only: of any other, it is known that it is there, but not where. */
+/** Inserts a state in external-storage mode. Returns the ID of a new state, or 0 for a visited one, whose ID is not available. */
 export function putKept(state: usize, key: usize): u32 {
   if (!KEPT || enterKey(key, true)) return 0
   if (isBySymmetry()) represented += orbitOf(key)
@@ -137,7 +139,7 @@ export function add(state: usize): u32 {
   return put(state, hash, homeOf(hash, entryCount), states, index, entryCount)
 }
 
-/** The number of the state at an address, or -1. Where states are kept elsewhere, 0 stands for all that are known. */
+/** Returns the ID of the state at `state`, or -1. With external storage, returns 0 for every visited state. */
 export function numberOf(state: usize): i32 {
   if (KEPT) {
     noteKeys(state, 1, STATE)
@@ -146,12 +148,12 @@ export function numberOf(state: usize): i32 {
   return numberIn(state, hashAt(state))
 }
 
-/** Faster than the same in JavaScript, where threads share the memory. */
+/** Copies bytes, which may overlap. On shared memory this is faster than copying in JavaScript. */
 export function move(to: usize, from: usize, bytes: usize): void {
   memory.copy(to, from, bytes)
 }
 
-/** Makes some states known, which are kept elsewhere. */
+/** Adds the keys of `count` externally stored states to the visited set, without assigning IDs. */
 export function enterAll(from: usize, count: u32): void {
   if (!KEPT) return
   for (let done: u32 = 0; done < count; done += 256) {

@@ -1,12 +1,18 @@
 /**
- * The states that are known, for a search that keeps the states themselves elsewhere. Exact: a state is told by its place and by what is stored there
- * (quotienting; Cleary, Compact hash tables using bidirectional linear probing, 1984).
+ * One shard of an exact, compact visited set for states in external storage. It uses quotienting: an entry's location implies part of its
+ * key (Cleary, Compact hash tables using bidirectional linear probing, 1984).
  *
- * The hash of a state and all its words but the first determine the first. A bucket of 64 bytes stands for a range of hashes, so an entry has to
- * have only which one of these it is, the other words, and how many buckets further on it stands than it should.
+ * A state's hash and its other words determine its first word, so the first word is not stored. Each shard is an instance with its own
+ * memory and owns a range of hashes. A hash's position is its offset in that range, scaled to 2^32. The position selects a 64-byte home
+ * bucket, and an entry stores, from the lowest bit:
  *
- * This is a module by itself, of which there are as many instances as it takes: each has a memory of its own, for a part of the hashes. The place of a
- * state is where in this part its hash is, as a share of 2^32.
+ *     distance from the home bucket + 1 (6 bits) | remainder of the position | second word | third word | fourth word
+ *
+ * Invariants:
+ * - An entry, together with its bucket, determines its state, so there are no false positives.
+ * - Entries are nonzero, and buckets fill from the front. Nothing is deleted, so a lookup stops at the first empty entry.
+ * - A state goes to the overflow list only if all 63 buckets that it may occupy are full.
+ * - The home bucket is monotonic in the hash, which lets `move` grow the table in place.
  */
 
 import { fourthOf, isAt, STATE, thirdOf, writeState } from './packed'
@@ -14,22 +20,24 @@ import { enterPart, partCount } from './parts'
 
 export { partCount } from './parts'
 
-/** Of the buckets: how many there are here, how many entries each has, and the bytes of an entry. They begin where the memory does. */
+/** The number of buckets in this shard, the entries per bucket, and the bytes per entry. Buckets start at address 0. */
 export let bucketCount: u32 = 0
 export let bucketEntries: u32 = 0
 export let entryBytes: u32 = 0
-/** How much of the remainder of the product of a place and the number of buckets is not needed: places of one bucket differ in the rest. */
+/** Low bits dropped from the remainder (position times `bucketCount`, modulo 2^32). The rest still distinguish the hashes of a bucket. */
 export let placeShift: u32 = 0
-/** Where the other words stand in an entry. */
+/** Bit offsets of the state's other words in an entry. */
 export let secondAt: u32 = 0
 export let thirdAt: u32 = 0
 export let fourthAt: u32 = 0
-/** States that found no room, of which there are next to none: their places and other words. Behind them, `move` needs 200 KB. */
+/**
+ * Address of the rarely used overflow list, whose items are a position and the other words. `move` needs 200 KB of scratch space after it.
+ */
 export let spilled: usize = 0
 let spilledCount: u32 = 0
 const spilledMax: u32 = 1024
 
-// The same of the buckets that there were before.
+// The geometry before a resize, saved by `remember`.
 let partsThen: u32 = 0
 let countThen: u32 = 0
 let entriesThen: u32 = 0
@@ -39,16 +47,16 @@ let secondThen: u32 = 0
 let thirdThen: u32 = 0
 let fourthThen: u32 = 0
 
-/** An entry has in its lowest bits how many buckets further on it stands, plus 1, so that it is not 0. */
+/** Width of an entry's distance field, which holds the distance plus 1 so that no entry is 0. */
 const distanceBits: u64 = 6
-/** How many distances there are, which are all of these bits, too. */
+/** The maximum number of buckets probed, and also the mask of the distance field. */
 const distances: u32 = 63
-/** States that find no room in the last bucket stand in those behind. */
+/** Extra buckets at the end, so that probing never wraps around. */
 const behind: u32 = 64
-/** Where states move, those of all but so many buckets come to where nothing is that has still to move. */
+/** `move` buffers this many of the lowest buckets. States in higher ones always move to buckets that have already been migrated. */
 const lowest: u32 = 512
 
-/** Where the search for a state begins. */
+/** Returns the address of a position's home bucket. */
 function bucketOf(place: u32): usize {
   return 64 * <usize>((<u64>place * <u64>bucketCount) >> 32)
 }
@@ -57,17 +65,17 @@ export function fetchPlace(place: u32): u32 {
   return load<u32>(bucketOf(place))
 }
 
-/** The bits of a word that stands so far up in an entry, as far as they are in the first 64. */
+/** Returns the low 64 bits of `word << at`. */
 function lowBits(word: u32, at: u32): u64 {
   return at < 64 ? (<u64>word) << (<u64>at) : 0
 }
 
-/** The same for those behind. */
+/** Returns the high 64 bits of `word << at`. */
 function highBits(word: u32, at: u32): u64 {
   return at < 64 ? <u64>word >> (64 - <u64>at) : (<u64>word) << (<u64>at - 64)
 }
 
-/** Whether the state with this place and these other words is known. */
+/** Returns whether a state was already in the set, and inserts it if `insert` is set. */
 export function enter(place: u32, second: u32, third: u32, fourth: u32, isKept: bool): bool {
   const bytes = entryBytes
   const rest = <u32>(<u64>place * <u64>bucketCount) >>> placeShift
@@ -82,7 +90,7 @@ export function enter(place: u32, second: u32, third: u32, fourth: u32, isKept: 
     high |= highBits(fourth, fourthAt)
   }
   const mask = ones(8 * bytes)
-  // Of what is behind the first 8 bytes.
+  // Mask for the part of an entry after its first 8 bytes.
   const highMask = bytes > 8 ? ones(8 * bytes - 64) : 0
   const length = bytes * bucketEntries
   let bucket = bucketOf(place)
@@ -103,14 +111,14 @@ export function enter(place: u32, second: u32, third: u32, fourth: u32, isKept: 
   const end = spilled + <usize>spilledCount * STATE
   for (let at = spilled; at < end; at += STATE) if (isAt(at, place, second, third, fourth)) return true
   if (!isKept) return false
-  // Whoever makes room in time has no need for as many.
+  // Unreachable if the host grows the set when `isCrowded` returns true.
   if (spilledCount === spilledMax) unreachable()
   writeState(end, place, second, third, fourth)
   spilledCount++
   return false
 }
 
-/** Writes the lowest bytes of a part of an entry, and nothing else: the next entry begins behind them. */
+/** Writes only the low `bytes` bytes of `value`, because the next entry follows immediately. */
 function write(at: usize, part: u64, bytes: u32): void {
   if (bytes === 8) {
     store<u64>(at, part)
@@ -119,18 +127,18 @@ function write(at: usize, part: u64, bytes: u32): void {
   for (let i: u32 = 0; i < bytes; i++, part >>= 8) store<u8>(at + i, <u8>part)
 }
 
-/** Whether more states than usual found no room, so that there should be more. */
+/** Returns whether the overflow list is more than half full, in which case the host must grow the set. */
 export function isCrowded(): bool {
   return spilledCount > spilledMax / 2
 }
 
-/** Forgets all states. */
+/** Removes all states. */
 export function empty(): void {
   memory.fill(0, 0, 64 * <usize>(bucketCount + behind))
   spilledCount = 0
 }
 
-/** To be called before there are more buckets, and `move` after that. */
+/** Saves the geometry. Call it before changing the geometry, and call `move` afterwards. */
 export function remember(): void {
   partsThen = partCount
   countThen = bucketCount
@@ -143,8 +151,8 @@ export function remember(): void {
 }
 
 /**
- * Has the states of this part, which has this number, move to where they belong now that there are at least 1.2 times as many buckets, here or in other
- * parts. Of two hashes, the larger never has the lower bucket. So if the last part is the first, and there the last bucket, few are in the way.
+ * Migrates the states of this shard, whose index is `shard`, to the new geometry. The total number of buckets must have grown at least 1.2
+ * times. States move upwards, so the host migrates the last shard first, and each shard starts with its last bucket.
  */
 export function move(part: u32): void {
   const last = countThen + behind
@@ -167,7 +175,9 @@ function enterAgain(from: usize, to: usize): void {
   for (let at = from; at < to; at += STATE) enterPart(load<u32>(at), load<u32>(at, 4), thirdOf(at), fourthOf(at), true)
 }
 
-/** Empties a bucket as it was then, and writes the hashes and other words of its states. Returns where they end. */
+/**
+ * Decodes a bucket using the old geometry, writes its states (hash and other words) at `to`, and clears it. Returns the end of the output.
+ */
 function takeOut(part: u32, bucket: u32, to: usize): usize {
   const from: usize = 64 * <usize>bucket
   const buckets = <u64>partsThen * <u64>countThen
@@ -181,7 +191,7 @@ function takeOut(part: u32, bucket: u32, to: usize): usize {
     const own = bucket + 1 - (<u32>low & distances)
     const rest: u64 = (low & ones(secondThen)) >> distanceBits
     const product: u64 = ((first + own) << 32) | (rest << shiftThen)
-    // The only hash whose product with the number of buckets is this with another end.
+    // Recover the hash: only one multiple of `buckets` matches the product in all but the dropped bits.
     store<u32>(to, <u32>((product + buckets - 1) / buckets))
     store<u32>(to, wordAt(low, high, secondThen, thirdThen), 4)
     if (WORDS > 2) store<u32>(to, wordAt(low, high, thirdThen, fourthThen), 8)
@@ -192,13 +202,13 @@ function takeOut(part: u32, bucket: u32, to: usize): usize {
   return to
 }
 
-/** What stands in an entry from one bit up to another. */
+/** Extracts the bits [at, end) of a 128-bit entry. */
 function wordAt(low: u64, high: u64, at: u32, end: u32): u32 {
   const bits = at < 64 ? (low >> <u64>at) | (high << (64 - <u64>at)) : high >> (<u64>at - 64)
   return <u32>(bits & ones(end - at))
 }
 
-/** A number whose lowest so many bits are set. */
+/** Returns a mask of the lowest `bits` bits. */
 function ones(bits: u32): u64 {
   return bits >= 64 ? u64.MAX_VALUE : ((<u64>1) << (<u64>bits)) - 1
 }

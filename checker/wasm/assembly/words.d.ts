@@ -1,6 +1,6 @@
-/** How many 32-bit words a state has, 2 to 4; given when the module is compiled. */
+/** Compile-time constant: the number of 32-bit words in a packed state, from 2 to 4. */
 declare const WORDS: u32
-/** Whether other threads may read while the host writes; given as well. */
+/** Compile-time constant: whether the module runs on several threads over shared memory. */
 declare const SHARED: bool
-/** Whether states are kept elsewhere; given as well. */
+/** Compile-time constant: whether states are held in external storage. */
 declare const KEPT: bool
