@@ -1,7 +1,3 @@
-/**
- * Properties of steps over the state as a whole. To such a check, the states before and after are one state of twice as many slots, so it runs
- * once for all steps that agree on what it looks at.
- */
 import { invariant } from '../../core/invariant.ts'
 import { sameJson } from '../../core/json.ts'
 import type { Program } from '../language/program.ts'
@@ -20,12 +16,16 @@ interface WholeStepCheck {
   readonly judgement: MemoizedFunction<Judgement>
 }
 
+/**
+ * Evaluates action properties: predicates over the whole state before and after a step. The two states are treated as one state with twice
+ * as many slots, so a predicate is memoized by its read set like any other function of the model.
+ */
 export class WholeSteps {
   readonly #checks: readonly WholeStepCheck[]
   readonly #probes: Probes
   readonly #slots: number
   readonly #pair: Int32Array
-  /** By probe, whether it compares the same place before and after. */
+  /** Caches, per probe, whether it compares the same path of the same slot before and after the step. */
   readonly #comparesTwins: boolean[] = []
   readonly #judging: (what: string, check: StepProperty['check']) => MemoizedFunction<Judgement>
 
@@ -70,7 +70,7 @@ export class WholeSteps {
     })
   }
 
-  /** Whether something is true of a step; errors name `what`. */
+  /** Returns a memoized version of a two-state predicate. `label` names it in error messages. */
   test(what: string, check: StepProperty['check']): (before: Int32Array, after: Int32Array) => boolean {
     const judgement = this.#judging(what, (before, after) => requireJudgement(check(before, after), 'eventually'))
     return (before, after) => {
@@ -85,9 +85,9 @@ export class WholeSteps {
   }
 
   /**
-   * What a step violates.
-   * @param changes what slots hold after it that held something else before
-   * @param reads gets the slots that the answer depends on
+   * Returns the action properties that a step violates.
+   * @param changes the new value of each slot that the step changes
+   * @param reads receives the slots that the result depends on
    */
   judge(before: Int32Array, changes: readonly (readonly [slot: number, value: number])[], reads: number[]): StepFailure[] {
     this.#pair.set(before)
@@ -102,7 +102,10 @@ export class WholeSteps {
     return failed
   }
 
-  /** Whether a probe compares a place with itself in a slot that the step leaves unchanged. The answer then does not depend on the slot's value. */
+  /**
+   * Returns whether a probe compares a path with itself in a slot that the step leaves unchanged. Its result then does not depend on the
+   * slot's value.
+   */
   #isAlwaysEqual(probe: number): boolean {
     const { slot, part } = this.#probes.partOf(probe)
     if (part?.kind !== 'equals') return false
@@ -111,7 +114,7 @@ export class WholeSteps {
   }
 }
 
-/** The same, for the slots of the state after the step. */
+/** Returns a view of `access` with all slot indexes shifted by `offset`, to address the state after the step. */
 function shifted(access: SlotAccess, by: number): SlotAccess {
   return {
     get: (slot) => access.get(slot + by),

@@ -1,9 +1,11 @@
-/** Which states a space keeps: those inside the boundary of the model, and those beyond it that violate a property which is also about them. */
-
 import type { MemoizedFunction } from '../memo/memo.ts'
 import type { Machine } from './machine.ts'
 import { Judge } from './state-properties.ts'
 
+/**
+ * Decides which states the search stores: those inside the model's boundary, and those outside that violate a property which also applies
+ * there.
+ */
 export class Boundary {
   readonly #inside: MemoizedFunction<boolean>
   readonly #beyond: Judge | null
@@ -13,10 +15,10 @@ export class Boundary {
     this.#beyond = beyond
   }
 
-  /** `null` where the model has none. */
+  /** Returns the model's boundary, or `null` if it has none. */
   static of(machine: Machine): Boundary | null {
     const { boundary, keeps } = machine.program
-    // Whoever leaves the boundary aside does so by that name.
+    // Callers disable the boundary by setting `program.boundary` to null, which leaves `keeps` set, so check both.
     if (boundary === null || keeps === null) return null
     const { inside, unless } = keeps
     return new Boundary(
@@ -33,12 +35,12 @@ export class Boundary {
     return this.#inside.ask(state)
   }
 
-  /** Whether a state is kept. */
+  /** Returns whether the search should store a state. */
   ask(state: Int32Array): boolean {
     return this.#inside.ask(state) || (this.#beyond !== null && this.#beyond.judge(state).length > 0)
   }
 
-  /** The same; the probes that the answer depends on are appended to `reads`. */
+  /** Like `admits`, but also appends the probes that the result depends on to `reads`. */
   call(state: Int32Array, reads: number[]): boolean {
     if (this.#inside.call(state, reads)) return true
     if (this.#beyond === null) return false

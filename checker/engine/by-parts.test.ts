@@ -1,4 +1,4 @@
-/** What large models are remembered by, here for small ones: the findings are those of a search that remembers nothing. */
+/** Forces small models to memoize by parts of slots, as large ones do, and compares the findings with an unmemoized search. */
 import { describe, expect, it } from 'vitest'
 import { check } from '../check.ts'
 import { defineModel } from '../define-model.ts'
@@ -16,8 +16,8 @@ function findings(model: Model, memoize: boolean): string[] {
   return violations.map(({ message, depth }) => `${depth} ${message}`)
 }
 
-describe('values that properties have not told apart', () => {
-  it('are told apart once a property reads another part of them', () => {
+describe('values that no property has distinguished yet', () => {
+  it('are distinguished once a property reads another part of them', () => {
     const model = defineModel({
       name: 'late',
       about: '',
@@ -39,7 +39,7 @@ describe('values that properties have not told apart', () => {
   })
 })
 
-describe('a step that may leave a cell as it is', () => {
+describe('a step that may leave a cell unchanged', () => {
   type Node = { seen: number; flag: boolean; list: number[] }
   const effects: Record<string, (node: Node) => unknown> = {
     'sets a field that it has not read': (node) => Object.assign(node, { flag: true }),
@@ -48,7 +48,7 @@ describe('a step that may leave a cell as it is', () => {
     'replaces a list that it has looked at': (node) => Object.assign(node, { list: node.list.length > 0 ? [1] : [] }),
   }
 
-  it.each(Object.entries(effects))('is judged only where it changes it: one that %s', (_, effect) => {
+  it.each(Object.entries(effects))('is checked against step properties only when it changes the cell: a step that %s', (_, effect) => {
     const model = defineModel({
       name: 'blind',
       about: '',

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { IdleParts } from './disabled-groups.ts'
 
-it('passes over the parts that the values of a state make idle, across words', () => {
+it('skips the groups that a slot value disables, across bitset word boundaries', () => {
   const idle = new IdleParts(96)
   const busy = (...state: number[]): number[] => {
     idle.lookAt(Int32Array.from(state))

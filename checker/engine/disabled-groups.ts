@@ -1,23 +1,23 @@
-/**
- * Which parts of the successors are known to be empty by the value of one slot alone. In most states most actions are disabled by what a single
- * process is, and one look at that process then stands for all their lookups.
- */
 import { getOrMake } from '../../core/get-or-make.ts'
 import { extended } from '../../core/growing-array.ts'
 
-/** What a slot tells of 32 parts. */
+/** The groups that one slot disables, among the 32 in one word of the bitset. */
 interface IdleWord {
   readonly slot: number
   readonly word: number
-  /** By value of the slot, a bit for each part. */
+  /** For each value of the slot, one bit per disabled group. */
   bits: Int32Array
 }
 
+/**
+ * Records which transition groups have no successors given the value of a single slot. Most actions are disabled by the state of one
+ * process, so one table read replaces the cache lookups of up to 32 groups.
+ */
 export class IdleParts {
-  /** The parts that are idle in the state that was looked at last, 32 to a word. */
+  /** Bitset of the groups disabled in the last state passed to `selectState`. */
   readonly #idle: Int32Array
   readonly #words: IdleWord[] = []
-  /** The same by slot and word. */
+  /** The masks, indexed by slot and word. */
   readonly #byPlace: Map<number, IdleWord> = new Map()
 
   constructor(parts: number) {
@@ -48,7 +48,7 @@ export class IdleParts {
     }
   }
 
-  /** The first part from this one on that is not idle in the state that was looked at last; there may be no such part. */
+  /** Returns the first group at or after `from` that is not known to be disabled in the selected state, or an index past the last group. */
   nextBusy(from: number): number {
     const idle = this.#idle
     for (let part = from; part >> 5 < idle.length; part = (part | 31) + 1) {

@@ -1,6 +1,6 @@
 /**
- * Sets whose elements are known beforehand, as a bit for each: what asks for one element depends on nothing else, and states stay small however
- * many sets there are. The set's own slot keeps what nobody expected.
+ * Stores a set with declared elements (`among`) as one boolean slot per element. A membership test then depends on that element alone, and
+ * states stay small however many distinct sets occur. Undeclared elements remain in the set's original slot.
  */
 import { badModel } from '../../core/errors.ts'
 import { canonicalKey, type Json } from '../../core/json.ts'
@@ -14,11 +14,11 @@ interface Bit {
   readonly slot: number
 }
 
-/** The elements that are expected in a set. */
+/** The boolean slots of one set, indexed by element. */
 class Bits {
   readonly all: Bit[] = []
   readonly #byKey: Map<string, Bit> = new Map()
-  /** Most are texts, which need no key. */
+  /** Fast path for string elements, which need no canonical key. */
   readonly #texts: Map<string, Bit> = new Map()
 
   add(bit: Bit): void {
@@ -32,15 +32,17 @@ class Bits {
   }
 }
 
+/** A state shape whose declared set elements have slots of their own. */
 export interface SpreadShape extends StateShape {
-  /** The value of a slot of the model, in a state of the engine. */
+  /** Reassembles the value of a model slot from the engine's slots. */
   readonly gather: (slot: number, valueOf: (slot: number) => Json) => Json
-  /** How many slots the model has; those of single elements stand behind them. */
+  /** The number of model slots. The element slots follow them. */
   readonly own: number
-  /** What becomes of single elements as well, where the model says what becomes of its slots. */
+  /** Extends a symmetry over the model's slots to the element slots. */
   readonly withElements: (symmetry: Symmetry) => Symmetry
 }
 
+/** Adds a boolean slot for each declared element of each set. The model's functions still see whole sets. */
 export function spread(shape: StateShape): SpreadShape {
   const slots: FlatSlot[] = [...shape.slots]
   const sets = new Map<number, Bits>()
@@ -102,10 +104,12 @@ function withElements(symmetry: Symmetry, slots: readonly FlatSlot[], sets: Read
   }
 }
 
+/** Returns a set's sorted members: its undeclared elements and the declared ones whose slot is true. */
 function members({ all }: Bits, others: Json, isSet: (slot: number) => boolean): readonly Json[] {
   return sorted([...(others as readonly Json[]), ...all.filter(({ slot }) => isSet(slot)).map(({ element }) => element)])
 }
 
+/** Redirects operations and queries on a set's declared elements to their boolean slots. */
 class ByElement implements SlotAccess {
   readonly #access: SlotAccess
   readonly #sets: ReadonlyMap<number, Bits>

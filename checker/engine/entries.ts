@@ -1,7 +1,3 @@
-/**
- * The entries of a successor list: what its steps change, and which properties of steps they violate. The list holds for all states that agree on
- * what was read, so whatever is looked at here is added to that.
- */
 import { PairMap } from '../../core/pair-map.ts'
 import type { Recorded } from '../memo/tracking.ts'
 import { WholeSteps } from './action-properties.ts'
@@ -10,42 +6,46 @@ import type { SuccessorEntry } from './lists.ts'
 import { changeDependsOn } from './operations.ts'
 import { StepChecks } from './step-checks.ts'
 
-/** What an instance does in a state. */
+/** One outcome of an enabled action instance. */
 export interface Enabled {
   readonly instance: number
   readonly done: Recorded
-  /** See `Independence`. */
+  /** The outcome ID assigned by `Independence`. */
   readonly number: number
 }
 
 interface EntryOptions {
-  /** Whether they must hold for all states that agree on the parts that were read, not only on whole slots. */
+  /** Whether the list is cached by the parts of slots that were read, instead of by whole slots. */
   readonly goesByParts: boolean
-  /** Whether they tell which properties the steps violate. */
+  /** Whether to check step properties and record their violations. */
   readonly isJudged: boolean
 }
 
-/** What a list depends on. */
+/** The slots that a successor list depends on. */
 interface Dependence extends Pick<EntryOptions, 'isJudged'> {
-  /** Slots of which it matters whether a step changes them. */
+  /** Slots for which the list records whether a step changes them. */
   readonly compared: ReadonlySet<number>
-  /** Slots that have the same value wherever the list holds. */
+  /** Slots that were read whole, and so have the same value in every state that shares the list. */
   readonly whole: ReadonlySet<number>
 }
 
-/** What an entry does, and the new values of those slots that are compared. */
+/** The writes and operations to store in an entry. `changes` holds the new values of the compared slots that change. */
 interface EntryEffect extends Pick<SuccessorEntry, 'writes' | 'operations'> {
   readonly changes: Recorded['writes']
 }
 
+/**
+ * Builds the entries of a successor list: each step's writes and operations, and the step properties that it violates. The list is reused
+ * for all states that agree on its read set, so anything read here must be added to that set.
+ */
 export class Entries {
   readonly steps: StepChecks
   readonly wholeSteps: WholeSteps
-  /** Actions that have changed something, or may have: blind changes are not compared with what was there. */
+  /** The actions that have, or may have, changed a state. Writes to unread slots count, since they are not compared with the old value. */
   readonly effective: Set<number> = new Set()
   readonly #runtime: Runtime
   readonly #actions: ActionTable
-  /** Probes that tell whether slots change, by slot and value, and by slot and operation. */
+  /** Caches of the probes that test whether a slot changes, by slot and value and by slot and operation. */
   readonly #ofValues: PairMap = new PairMap()
   readonly #ofOperations: PairMap = new PairMap()
 
@@ -58,7 +58,8 @@ export class Entries {
   }
 
   /**
-   * @param reads what it depends on that these steps are enabled and do what they do; gets what else the entries depend on
+   * Returns one entry per enabled outcome.
+   * @param reads the read set of the guards and effects; receives the further probes that the entries depend on
    */
   of(enabled: readonly Enabled[], state: Int32Array, reads: number[], { goesByParts, isJudged }: EntryOptions): SuccessorEntry[] {
     if (enabled.length === 0) return []
@@ -69,7 +70,7 @@ export class Entries {
     return enabled.map((step) => this.#entry(step, state, reads, { compared, whole, isJudged }))
   }
 
-  /** Makes the list depend on whether a step changes the slots that matter. */
+  /** Adds probes to `reads` so that all states sharing the list agree on whether the step changes each compared slot. */
   #compare({ writes, operations, altered }: Recorded, compared: Set<number>, reads: number[], goesByParts: boolean): void {
     const { areAsked } = this.wholeSteps
     const isWhole = areAsked || !goesByParts
@@ -86,7 +87,7 @@ export class Entries {
     }
   }
 
-  /** Tells whether a slot has this value. */
+  /** Returns the probe that tests whether a slot equals `value`. */
   #isProbe(slot: number, value: number): number {
     const known = this.#ofValues.get(slot, value)
     if (known >= 0) return known
@@ -95,7 +96,7 @@ export class Entries {
     return probe
   }
 
-  /** Tells whether an operation changes a slot; `null` where that is clear. */
+  /** Returns the probe that determines whether an operation changes a slot, or `null` if that does not depend on the slot's value. */
   #changeProbe(slot: number, operation: number, isAlone: boolean): number | null {
     const known = this.#ofOperations.get(2 * slot + Number(isAlone), operation)
     if (known >= -1) return known < 0 ? null : known
@@ -129,14 +130,14 @@ export class Entries {
     const changes = [...after].filter(([slot, value]) => state[slot] !== value)
     const isKept = (slot: number): boolean => after.get(slot) === state[slot]
     const written = new Set(done.writes.map(([slot]) => slot))
-    // Where the value before is the same everywhere, the value after is, too.
+    // If a slot was read whole, its new value is a constant, so its operations become a plain write.
     const writes = [...done.writes.filter(([slot]) => !isKept(slot)), ...changes.filter(([slot]) => whole.has(slot) && !written.has(slot))]
     const operations = done.operations.filter(([slot]) => !isKept(slot) && !(whole.has(slot) && after.has(slot)))
     return { changes, writes, operations }
   }
 }
 
-/** What `#effectOf` gives for a step without operations, which writes each slot once at most. */
+/** Fast path of `#effectOf` for a step without operations, which writes each slot at most once. */
 function effectOfWrites({ writes, operations }: Recorded, state: Int32Array, compared: ReadonlySet<number>): EntryEffect {
   const needed = writes.filter((write) => state[write[0]] !== write[1] || !compared.has(write[0]))
   return { changes: needed.filter((write) => compared.has(write[0])), writes: needed, operations }

@@ -1,7 +1,7 @@
 /**
- * Steps that are taken to commute are taken in both orders, in every state of random models where both are enabled.
+ * Checks that steps reported as commuting reach the same state in both orders, in random models.
  *
- * FUZZ_SEED=7 EFFORT=50 npx vitest run checker/engine/independence.exhaustive.test.ts   looks further.
+ * For a longer run: FUZZ_SEED=7 EFFORT=50 npx vitest run checker/engine/independence.exhaustive.test.ts
  */
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -15,13 +15,13 @@ import { Space } from './space.ts'
 
 const statesMax = 60
 
-/** How many pairs of steps commute, and how many do not. */
+/** The numbers of commuting and non-commuting pairs. */
 interface Counts {
   yes: number
   no: number
 }
 
-describe('steps that are taken to commute', () => {
+describe('steps reported as commuting', () => {
   it('lead to the same state in either order', () => {
     const counts: Counts = { yes: 0, no: 0 }
     fc.assert(
@@ -29,7 +29,7 @@ describe('steps that are taken to commute', () => {
         try {
           takeBothOrders(model, counts)
         } catch (error) {
-          // The model itself is wrong.
+          // Ignore errors in the generated model.
           if (!isUserError(error)) throw error
         }
       }),
@@ -48,7 +48,7 @@ function takeBothOrders(model: Model, counts: Counts): void {
   for (const state of initial) space.add(state)
   const { lists, independence } = machine.successors
 
-  /** What can be done in a state, by instance: where it stands in the lists. */
+  /** Maps each instance enabled in a state to the position of its list entry. */
   const steps = (state: number): ReadonlyMap<number, number> => {
     space.load(state)
     return new Map(

@@ -1,6 +1,7 @@
 /**
- * Which steps commute: where both are enabled, either can be taken first, and the other then does the same as before, with the same result. It is
- * judged by what was observed of them, the parts that they read and what they did, and errs towards "no".
+ * The independence relation for sleep sets. Two steps commute if, whenever both are enabled, neither changes what the other does and both
+ * orders give the same state. The test uses the steps' observed reads and effects, and is conservative: it may report independent steps as
+ * dependent.
  *
  * Source: Godefroid, Partial-Order Methods for the Verification of Concurrent Systems, 1996, ch. 3 and 5.
  */
@@ -13,18 +14,21 @@ import type { Source } from './action-table.ts'
 import { affects, type EngineOperation, swap } from './operations.ts'
 import type { SlotValues } from './slot-values.ts'
 
-/** What an instance does for all states that agree on what it reads. */
+/** The reads and effects of an outcome, decoded for the commutativity test. */
 interface InstanceEffect {
-  /** All slots that it has to do with. */
+  /** Every slot that the step reads, writes, operates on or takes its argument from. */
   readonly slots: readonly number[]
   readonly reads: readonly { readonly slot: number; readonly part: ReadPart | null }[]
-  /** The element of a collection that is the argument, by its number. */
+  /** The collection element that the step takes as its argument, if any, by argument ID. */
   readonly taken: { readonly slot: number; readonly element: number } | null
   readonly writes: readonly number[]
   readonly operations: readonly (EngineOperation & { readonly slot: number })[]
 }
 
-/** What was observed of an instance. Of most, nobody asks what they commute with. */
+/**
+ * An outcome: an action instance with its read set and recorded effects. `effect` is computed lazily, since most outcomes are never
+ * compared.
+ */
 interface ObservedStep {
   readonly instance: number
   readonly reads: readonly number[]
@@ -33,27 +37,28 @@ interface ObservedStep {
   effect: InstanceEffect | null
 }
 
+/** Assigns IDs to outcomes, and decides whether two of them commute. */
 export class Independence {
   readonly #probes: Probes
   readonly #values: SlotValues
   readonly #elementOf: (instance: number) => number
   readonly #outcomes: ObservedStep[] = []
-  /** By hash. */
+  /** Outcome IDs by hash. */
   readonly #numbers: Map<number, readonly number[]> = new Map()
 
-  /** @param elementOf the number of the element that an instance takes from a source */
+  /** @param elementOf returns the argument ID of the element that an instance takes from its source */
   constructor(probes: Probes, values: SlotValues, elementOf: (instance: number) => number) {
     this.#probes = probes
     this.#values = values
     this.#elementOf = elementOf
   }
 
-  /** How many outcomes there are. */
+  /** The number of outcomes. */
   get size(): number {
     return this.#outcomes.length
   }
 
-  /** The number of what an instance does where it reads this. `source` is where its argument is taken from, if it is a collection. */
+  /** Interns an outcome and returns its ID. `source` is the collection that supplies the instance's argument, if any. */
   numberOf(instance: number, reads: readonly number[], done: Recorded, source: Source | null): number {
     const hash = hashOf(instance, reads, done)
     const alike = this.#numbers.get(hash)
@@ -67,7 +72,7 @@ export class Independence {
   commute(one: number, other: number): boolean {
     const a = this.#effectOf(one)
     const b = this.#effectOf(other)
-    // Most are about different processes.
+    // The common case: the steps belong to different processes and share no slot.
     if (!meet(a.slots, b.slots)) return true
     const valueOf = (argument: number): Json => this.#values.argumentValue(argument)
     if (disturbs(a, b, valueOf) || disturbs(b, a, valueOf)) return false
@@ -93,7 +98,7 @@ export class Independence {
   }
 }
 
-/** Small enough for V8 to keep it as an integer. */
+/** Hashes an outcome into V8's small-integer range. */
 function hashOf(instance: number, reads: readonly number[], { writes, operations }: Recorded): number {
   let hash = instance
   for (const probe of reads) hash = hashPair(hash, probe)
@@ -112,7 +117,7 @@ function meet(slots: readonly number[], others: readonly number[]): boolean {
   return false
 }
 
-/** Whether what one does may change what the other reads or writes, or on what it works. */
+/** Returns whether a step may change something that `other` reads or writes, or remove the element that `other` takes. */
 function disturbs({ writes, operations }: InstanceEffect, other: InstanceEffect, valueOf: (argument: number) => Json): boolean {
   if (meet(writes, other.slots)) return true
   return operations.some((operation) => {
@@ -122,7 +127,7 @@ function disturbs({ writes, operations }: InstanceEffect, other: InstanceEffect,
   })
 }
 
-/** Whether an element of a collection is still there, or still in front, after an operation. */
+/** Returns whether an operation is certain to leave `element` in its collection, or at the front of its queue. */
 function keeps({ kind, name, argument }: EngineOperation, element: number): boolean {
   if (kind === fifoKind) return name === 'push'
   return (kind === bagKind || kind === setKind) && (name === 'add' || argument !== element)

@@ -28,7 +28,7 @@ function store(lists: SuccessorLists, entries: readonly Entry[], keep: boolean):
 }
 
 describe('successor lists', () => {
-  it('keep the instances of each list, and its actions as bits, also for more than 32 and 64 actions', () => {
+  it('store the instances and the action bitset of each list, also with more than 32 and 64 actions', () => {
     const runs = fc
       .integer({ min: 1, max: 70 })
       .chain((actions) => fc.tuple(fc.constant(actions), fc.array(fc.array(entry(actions), { maxLength: 6 }), { maxLength: 20 })))
@@ -52,7 +52,7 @@ describe('successor lists', () => {
     )
   })
 
-  it('forget exactly the temporary lists at the end, and nothing of those that are kept', () => {
+  it('discard only the trailing temporary lists, and no cached list', () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(fc.boolean(), fc.array(entry(3), { maxLength: 3 }), fc.boolean()), { maxLength: 40 }), (steps) => {
         const lists = new SuccessorLists(3)
@@ -73,7 +73,7 @@ describe('successor lists', () => {
     )
   })
 
-  it('use the room of discarded lists again, with nothing left of them', () => {
+  it('reuse and clear the space of discarded lists', () => {
     const lists = new SuccessorLists(40)
     const many = Array.from({ length: 50 }, (_, i): Entry => ({ instance: i, action: i % 40, failed: 1, writes: [[i, i]], operations: [] }))
     const first = store(lists, many, false)

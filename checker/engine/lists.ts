@@ -1,34 +1,36 @@
-/**
- * Successor lists in one flat array; a list is known by its position. It reads
- *   where it ends, how often it was the answer, the slots that it depends on, and its actions, 32 to a word, then its entries:
- *   instance, outcome (see `Independence`), and the number of the failed step checks, or -1
- *   writes, then that many (slot, value id)
- *   operations, then that many (slot, operation id)
- */
 import { extended } from '../../core/growing-array.ts'
 import { Interner } from '../../core/interner.ts'
 
-/** Where the writes of an entry start. */
+/** Offset of the write count within an entry. */
 export const entryHead = 3
 
 type Pairs = readonly (readonly [slot: number, id: number])[]
 
+/** One successor, as the changes that an action instance makes to the state. */
 export interface SuccessorEntry {
   readonly instance: number
-  /** The number of what it does, see `Independence`. */
+  /** The outcome ID assigned by `Independence`. */
   readonly outcome: number
   readonly action: number
-  /** The number of the step checks that failed, or -1. */
+  /** Index of the violated step properties in `StepPropertyChecker.failures`, or -1. */
   readonly failed: number
   readonly writes: Pairs
   readonly operations: Pairs
 }
 
+/**
+ * Stores successor lists in one flat array. A list or entry is identified by its offset in `data`.
+ *
+ *     list:  end offset, hit count, read set ID, bitset of enabled actions, entries
+ *     entry: instance, outcome, failure index or -1,
+ *            write count, (slot, value ID)...,
+ *            operation count, (slot, operation ID)...
+ */
 export class SuccessorLists {
   data: Int32Array = new Int32Array(1024)
-  /** Where the entries of a list start, counted from its position. */
+  /** Length of a list's header, which is the offset of its first entry. */
   readonly header: number
-  /** How many lists were made to be kept. */
+  /** The number of cached lists. */
   count = 0
   readonly #temporary: number[] = []
   readonly #slotSets: Interner<readonly number[]> = new Interner((slots) => slots.join())
@@ -42,7 +44,9 @@ export class SuccessorLists {
     return this.data.byteLength
   }
 
-  /** Starts a list, which depends on these slots. One that is not kept is for one state only. */
+  /**
+   * Starts a list that depends on `slots`, and returns its offset. Unless `cache` is set, the list is temporary and valid for one state.
+   */
   begin(keep: boolean, slots: readonly number[]): number {
     this.#makeRoom(this.header)
     const list = this.#end
@@ -56,7 +60,7 @@ export class SuccessorLists {
     return list
   }
 
-  /** Adds an entry to the list that was begun last. */
+  /** Appends an entry. `list` must be the most recently started list. */
   add(list: number, { instance, outcome, action, failed, writes, operations }: SuccessorEntry): void {
     this.#makeRoom(5 + 2 * (writes.length + operations.length))
     const { data } = this
@@ -85,7 +89,7 @@ export class SuccessorLists {
     return this.#temporary.length === 0 || !this.#temporary.includes(list)
   }
 
-  /** Forgets the lists at the end that are not to be kept. */
+  /** Frees the temporary lists at the end of the array. */
   discard(): void {
     for (let list = this.#temporary.at(-1); list !== undefined && this.data[list] === this.#end; list = this.#temporary.at(-1)) {
       this.#end = list
@@ -93,7 +97,7 @@ export class SuccessorLists {
     }
   }
 
-  /** All lists, in the order in which they were made. */
+  /** Yields the offset of every list, in creation order. */
   *all(): Generator<number> {
     for (let list = 0; list < this.#end; list = this.data[list] as number) yield list
   }
@@ -102,41 +106,39 @@ export class SuccessorLists {
     return this.data[list + 1] as number
   }
 
-  /** The slots that a list depends on, if it is kept. */
+  /** Returns the slots that a cached list depends on. */
   slotsOf(list: number): readonly number[] {
     return this.#slotSets.value(this.data[list + 2] as number)
   }
 
-  /** The slot that a list depends on, if it is kept and there is no other; else -1. */
+  /** Returns the only slot that a cached list depends on, or -1 if the list is temporary or does not depend on exactly one. */
   onlySlotOf(list: number): number {
     if (!this.isKept(list)) return -1
     const slots = this.slotsOf(list)
     return slots.length === 1 ? (slots[0] as number) : -1
   }
 
-  /** The positions of a list's entries. */
+  /** Returns the offsets of a list's entries. */
   positions(list: number): number[] {
     const found: number[] = []
     for (let at = list + this.header; at < (this.data[list] as number); at = this.after(at)) found.push(at)
     return found
   }
 
-  /** The instance of the entry at this position. */
   instanceAt(at: number): number {
     return this.data[at] as number
   }
 
-  /** The number of what the entry at this position does, see `Independence`. */
   outcomeAt(at: number): number {
     return this.data[at + 1] as number
   }
 
-  /** The number of the step checks that failed in the entry at this position, or -1. */
+  /** Returns the entry's `failed` index, or -1 if it violates no step property. */
   failureAt(at: number): number {
     return this.data[at + 2] as number
   }
 
-  /** Where the entry at this position ends. */
+  /** Returns the offset just past the entry at `at`. */
   after(at: number): number {
     const { data } = this
     const operations = at + entryHead + 1 + 2 * (data[at + entryHead] as number)

@@ -1,8 +1,3 @@
-/**
- * Decides whether the ids of a symmetry are also the nodes of a network that the model does not list in `in`. They usually are, but ids may as well
- * number keys or values. Both readings are tried on a sample of states. A wrong choice cannot cause a wrong verdict, because the search verifies
- * the symmetry in every state.
- */
 import { isUserError } from '../../core/errors.ts'
 import { canonicalKey, type Json, sameJson } from '../../core/json.ts'
 import { initialStateOf, type Simulation, type State, simulation } from '../interpreter/simulation.ts'
@@ -13,6 +8,11 @@ import { transpose } from '../language/symmetry.ts'
 
 const sampleSize = 300
 
+/**
+ * Decides whether a symmetry's IDs are also the nodes of a network that the model does not list in `in`, and returns the symmetry to use.
+ * They usually are, but IDs may also number keys or values, so both interpretations are tested on a sample of states. A wrong choice cannot
+ * cause a wrong verdict, because the search verifies the symmetry in every state.
+ */
 export function inferNetworkSymmetry(program: Program, declared: Symmetry): Symmetry {
   const { withNetworks } = declared
   const swaps = declared.ids.flatMap((ids) =>
@@ -29,7 +29,7 @@ export function inferNetworkSymmetry(program: Program, declared: Symmetry): Symm
   const seen = new Set(pending.map((state) => canonicalKey(state)))
   let isDeclaredUseful = false
   for (let count = 0; count < sampleSize && pending.length > 0; count++) {
-    // Alternates between the oldest and the newest state, to reach both every early action and deep states.
+    // Alternate between the oldest and the newest state, to cover both the early actions and deep states.
     const state = (count % 2 === 0 ? pending.shift() : pending.pop()) as State
     const fits = (symmetry: Symmetry): boolean => swaps.every((swap) => isSymmetricAt(model, symmetry, swap, state, initial.has(state)))
     if (!fits(withNetworks)) return declared
@@ -41,11 +41,12 @@ export function inferNetworkSymmetry(program: Program, declared: Symmetry): Symm
       pending.push(after)
     }
   }
-  // Both fit. The larger reduction is safe to take if the sample was the whole space.
+  // Both interpretations fit. Permute the networks if the sample was the whole state space, or if the declared symmetry alone reduced
+  // nothing.
   return pending.length === 0 || !isDeclaredUseful ? withNetworks : declared
 }
 
-/** Whether a state and its image have corresponding successors and the same findings. */
+/** Returns whether a state and its image under `swap` have corresponding successors and the same findings. */
 function isSymmetricAt(model: Simulation, symmetry: Symmetry, swap: Renaming, state: State, isInitial: boolean): boolean {
   const describe = (from: State, map: (after: State) => State): string => {
     const steps = model
@@ -58,7 +59,7 @@ function isSymmetricAt(model: Simulation, symmetry: Symmetry, swap: Renaming, st
     if (isInitial && initialStateOf(model, model.record(image)) === null) return false
     return describe(state, (after) => imageOf(symmetry, swap, after)) === describe(image, (after) => after)
   } catch (error) {
-    // An image under the wrong reading may be a state that the model cannot handle.
+    // Under the wrong interpretation, the image may be a state that the model cannot handle.
     if (isUserError(error)) return false
     throw error
   }

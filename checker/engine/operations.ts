@@ -1,4 +1,4 @@
-/** What operations on slots do to the parts of them, as far as it can be told from their arguments. It errs towards "may change it". */
+/** Static analysis of operations on slots, based on their arguments. It is conservative: when in doubt, an operation may change a value. */
 import type { Json } from '../../core/json.ts'
 import { type AccumulatorKind, bagKind, fifoKind } from '../language/collections.ts'
 import type { DraftChange } from '../memo/drafts.ts'
@@ -8,16 +8,16 @@ import { patchOperation } from '../memo/tracking.ts'
 /** An operation on a slot, with its argument. */
 export interface EngineOperation {
   readonly name: string
-  /** The number of the argument, and the argument itself. */
+  /** The ID of the argument. `given` is its value. */
   readonly argument: number
   readonly given: Json
-  /** The kind of the slot; `null` for a cell. */
+  /** The slot's accumulator kind, or `null` for a cell. */
   readonly kind: AccumulatorKind | null
 }
 
 /**
- * Whether an operation may change a part of the slot.
- * @param valueOf the argument of a query by its number
+ * Returns whether an operation may change the result of reading `part` of its slot. A `null` part is the whole slot.
+ * @param valueOf returns the value of a query's argument ID
  */
 export function affects({ kind, name, given }: EngineOperation, part: ReadPart | null, valueOf: (argument: number) => Json): boolean {
   if (part === null || part.kind === 'is' || part.kind === 'equals') return true
@@ -30,11 +30,11 @@ function alters(change: DraftChange, { kind, path }: ReadPart & { readonly path:
   const isInside = isPrefix(path, change.path)
   if (isPrefix(change.path, path)) return true
   if (kind === 'whole') return isInside
-  // A new member is a new key, and makes an array longer.
+  // Setting a direct child may add a key, and so lengthen an array.
   return isInside && change.path.length === path.length + 1 && (kind === 'keys' || /^\d+$/.test(change.path.at(-1) as string))
 }
 
-/** Whether two operations on the same slot do the same in either order. */
+/** Returns whether two operations on the same slot are certain to give the same result in either order. */
 export function swap(a: EngineOperation, b: EngineOperation): boolean {
   if (a.name === patchOperation && b.name === patchOperation) return !overlap(changesOf(a.given), changesOf(b.given))
   if (a.kind !== b.kind || a.kind === null) return false
@@ -43,8 +43,8 @@ export function swap(a: EngineOperation, b: EngineOperation): boolean {
 }
 
 /**
- * What tells whether an operation changes the slot, beside the operation itself: nothing, a part of it, or the whole.
- * @param isAlone whether the step does nothing else to the slot
+ * Returns how much of a slot's value determines whether an operation changes it: nothing, one part, or all of it.
+ * @param isAlone whether this is the step's only operation on the slot
  */
 export function changeDependsOn({ kind, name, argument, given }: EngineOperation, isAlone: boolean): ReadPart | 'nothing' | 'all' {
   if (name === 'deliver' || kind === bagKind || (kind === fifoKind && isAlone)) return 'nothing'
@@ -56,13 +56,13 @@ function overlap(some: readonly DraftChange[], others: readonly DraftChange[]): 
   return some.some((x) => others.some((y) => isPrefix(x.path, y.path) || isPrefix(y.path, x.path)))
 }
 
-/** The argument of a patch. */
+/** Casts the argument of a patch operation to its list of changes. */
 export function changesOf(given: unknown): readonly DraftChange[] {
   return given as readonly DraftChange[]
 }
 
 function isPrefix(path: readonly string[], of: readonly string[]): boolean {
-  // Paths are frozen, and `every` is slow for such arrays.
+  // Paths are frozen, and `every` is slow on frozen arrays.
   for (let i = 0; i < path.length; i++) if (path[i] !== of[i]) return false
   return true
 }

@@ -1,8 +1,8 @@
 /**
- * Random values and random programs over them, run by the engine, which remembers, and directly, which does not. Small
- * alphabets make many values agree in what a program looks at, so that an outcome that is shared wrongly shows.
+ * Runs random programs on random values, both through the memoizing engine and directly. Small alphabets make many values agree on what a
+ * program reads, which exposes wrong cache hits.
  *
- * FUZZ_SEED=7 EFFORT=50 npx vitest run checker/engine/random-programs.test.ts   looks further.
+ * For a longer run: FUZZ_SEED=7 EFFORT=50 npx vitest run checker/engine/random-programs.test.ts
  */
 import fc from 'fast-check'
 import isEqual from 'lodash/isEqual.js'
@@ -31,7 +31,7 @@ const { value } = fc.letrec<{ value: Json }>((tie) => ({
       .map((entries) => Object.fromEntries(entries) as Json),
   ),
 }))
-/** Now and then a value of more parts than are remembered one by one. */
+/** A value with too many parts to be tracked individually. */
 const large = fc.array(fc.constantFrom<Json>(0, 1, { a: 0 }, { a: 1, b: [0] }), { minLength: 26, maxLength: 28 })
 const root = fc.oneof(
   {
@@ -43,13 +43,13 @@ const root = fc.oneof(
   },
   { weight: 1, arbitrary: large },
 )
-// Copied, so that no object stands in two places.
+// Deep-copy the values, so that no object is aliased.
 const values = fc
   .uniqueArray(root, { minLength: 2, maxLength: 25, size: 'max', selector: canonicalKey })
   .map((all) => JSON.parse(JSON.stringify(all)) as Json[])
 
 type Reader = (v: unknown) => unknown
-/** A program with the text that stands for it in a failure. */
+/** A generated function and its description for failure messages. */
 interface Program<F> {
   readonly text: string
   readonly run: F
@@ -177,7 +177,7 @@ const { reader } = fc.letrec<{ reader: Program<Reader> }>((tie) => ({
   reader: fc.oneof(
     { maxDepth: 3, withCrossShrink: true },
     { weight: 3, arbitrary: look },
-    // Whether it looks at more depends on what it has seen.
+    // A conditional, whose read set depends on the values read.
     {
       weight: 1,
       arbitrary: fc.tuple(look, tie('reader'), tie('reader')).map(([test, yes, no]) => ({
@@ -192,7 +192,7 @@ const { reader } = fc.letrec<{ reader: Program<Reader> }>((tie) => ({
         run: (v: unknown) => `${String(first.run(v))} ${String(second.run(v))}`,
       })),
     },
-    // Through an element, as callbacks see it.
+    // A reader applied to each element through a callback.
     {
       weight: 1,
       arbitrary: tie('reader').map((inner) => ({
@@ -208,7 +208,7 @@ interface Holder {
 }
 type Out = { out: string | null }
 
-describe('a random reader gives the same, remembered and directly,', () => {
+describe('a random reader gives the same result with and without memoization', () => {
   it('in a property', () => {
     everyProgram(reader, (all, { run }) => {
       const model = defineModel({
@@ -225,7 +225,7 @@ describe('a random reader gives the same, remembered and directly,', () => {
     })
   })
 
-  it('in a guard, beside a slot of the same value', () => {
+  it('in a guard, when another slot has the same value', () => {
     everyProgram(reader, (all, { run }) => {
       const isOdd = (v: unknown): boolean => String(run(v)).length % 2 === 1
       const model = defineModel({
@@ -250,7 +250,7 @@ describe('a random reader gives the same, remembered and directly,', () => {
     })
   })
 
-  it('in a domain, whose elements are what was read', () => {
+  it('in an action domain that is computed from the value', () => {
     everyProgram(reader, (all, { run }) => {
       expectRightOutcomes(
         run,
@@ -298,7 +298,7 @@ describe('a random reader gives the same, remembered and directly,', () => {
 type Writer = (v: Holder, other: Holder) => void
 type Place = Record<string, unknown>
 
-/** The object or array at a path of the draft, or the draft itself. */
+/** Returns the object or array at a path of the draft, or the draft itself if there is none. */
 const place = (v: Holder, path: readonly string[]): Place => {
   const found = at(v, path)
   return isObject(found) ? found : (v as unknown as Place)
@@ -316,7 +316,7 @@ const write = (
   fc
     .tuple(path, key, value, path)
     .map(([p, k, given, q]) => ({ text: `${name}(${p.join('.')}, ${k}, ${text(given)}, ${q.join('.')})`, run: of(p, k, given, q) }))
-/** Arrays are written at their indexes, so that they stay plain. */
+/** Assigns to a key. An array is only written at index 0, so that it stays valid JSON. */
 const put = (target: Place, k: string, given: unknown): void => {
   if (!Array.isArray(target)) target[k] = given
   else if (target.length > 0) target[0] = given
@@ -404,7 +404,7 @@ const writes = fc.oneof(
   }),
   write('json', (p, k, _given, q) => (v) => put(place(v, p), k, text(at(v, q)).length % 3)),
 )
-/** A part of the other cell as it is: from then on, in this action, one object in two places. */
+/** Assigns part of the other cell without copying it, which aliases the object for the rest of the action. */
 const alias = write('alias', (p, k, _given, q) => (v, other) => put(place(v, p), k, at(other, q) ?? null))
 
 const programs = (statement: fc.Arbitrary<Program<Writer>>): fc.Arbitrary<Program<Writer>> =>
@@ -415,8 +415,8 @@ const programs = (statement: fc.Arbitrary<Program<Writer>>): fc.Arbitrary<Progra
     },
   }))
 
-describe('a random writer does the same, remembered and directly,', () => {
-  it('to the values of one cell', () => {
+describe('a random writer has the same effect with and without memoization', () => {
+  it('on one cell', () => {
     everyProgram(programs(fc.oneof({ weight: 4, arbitrary: writes }, { weight: 1, arbitrary: alias })), (all, { run }) => {
       const holders = all.map((each) => ({ value: each }))
       const model = defineModel({
@@ -438,7 +438,7 @@ describe('a random writer does the same, remembered and directly,', () => {
     })
   })
 
-  it('to the values of two cells of a family, twice, by two processes', () => {
+  it('on two cells of a family, when two processes alternate', () => {
     everyProgram(
       programs(writes),
       (all, { run }) => {
@@ -467,14 +467,14 @@ describe('a random writer does the same, remembered and directly,', () => {
   })
 })
 
-/** What the model tells at the end, of every value, is what the program says of it. */
+/** Asserts that each final state reports the result of calling `run` directly on its initial value. */
 function expectRightOutcomes(run: Reader, model: Model): void {
   const { violations, distinct } = check(model, { maxViolations: Number.POSITIVE_INFINITY })
   expect(violations).toHaveLength(distinct / 2)
   for (const { message, trace } of violations) expect(message).toBe(`told ${String(run(trace.initial['v']))}`)
 }
 
-/** The states at the end are those that the simulation reaches, which remembers nothing. */
+/** Asserts that the checker reaches the same final states as the unmemoized simulation. */
 function expectRightEnds(model: Model): void {
   const plainly = simulation(program(model))
   const ends = new Set<string>()

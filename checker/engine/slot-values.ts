@@ -1,7 +1,3 @@
-/**
- * The values that slots have had, as small integers, and what the operations and queries of accumulators make of them. Each is computed
- * once.
- */
 import { invariant } from '../../core/invariant.ts'
 import type { Json, Reveal } from '../../core/json.ts'
 import { PairMap } from '../../core/pair-map.ts'
@@ -18,7 +14,7 @@ import { affects, changesOf, type EngineOperation } from './operations.ts'
 
 interface KnownOperation extends EngineOperation {
   readonly family: number
-  /** From value id to value id. */
+  /** Maps a value ID to the ID of the result. `where` names the slot in error messages. */
   readonly apply: (value: number, where: string) => number
 }
 
@@ -29,15 +25,19 @@ function valuesFor(kind: AccumulatorKind | null, terms: TermTable, elements: Pla
   return isCollection(kind) ? new CollectionInterner(elements) : new PlainInterner()
 }
 
+/**
+ * Interns slot values, arguments and operations as small integer IDs, and caches the result of applying each operation to each value. The
+ * slots of one family share a space of value IDs.
+ */
 export class SlotValues implements TrackedValues {
   readonly terms: TermTable = new TermTable()
   readonly families: readonly string[]
-  /** Per slot, the number of its family. */
+  /** The index in `families` of each slot's family. */
   readonly familyOf: readonly number[]
-  /** Set when new values may have appeared, for whoever has to make room for them. */
+  /** Set when new values may have been interned, so that the state layout may need more bits. */
   fresh = true
   readonly #slots: StateShape['slots']
-  /** By family. */
+  /** The interner of each family. */
   readonly #values: readonly FamilyValues[]
   readonly #kinds: readonly (AccumulatorKind | null)[]
   readonly #arguments: PlainInterner = new PlainInterner()
@@ -46,9 +46,9 @@ export class SlotValues implements TrackedValues {
   readonly #applied: PairMap = new PairMap()
   readonly #collections: PairMap = new PairMap()
   readonly #members: (readonly number[])[] = []
-  /** By family and value, for collections, the operation that first gave it, and the value before. */
+  /** For each accumulator value, by family and ID: the operation that first produced it, and the value that it was applied to. */
   readonly #origins: readonly (readonly [operation: number, before: number][])[]
-  /** By family, how many values fit the bits that they need so far. */
+  /** For each family, the power of two that covered its values at the last call of `needsMoreBits`. */
   readonly #rooms: number[] = []
 
   constructor({ slots }: StateShape) {
@@ -67,12 +67,12 @@ export class SlotValues implements TrackedValues {
     return this.terms.bytes + this.#applied.bytes + this.#collections.bytes
   }
 
-  /** Distinct values per family, in the order of `families`. */
+  /** Returns the number of distinct values in each family, in the order of `families`. */
   sizes(): number[] {
     return this.#values.map(({ size }) => size)
   }
 
-  /** Whether any family needs more bits for its values than when this was last asked. */
+  /** Returns whether any family needs more bits for its IDs than at the previous call. */
   needsMoreBits(): boolean {
     let isOutgrown = false
     for (let family = 0; family < this.#values.length; family++) {
@@ -84,18 +84,18 @@ export class SlotValues implements TrackedValues {
     return isOutgrown
   }
 
-  /** Distinct values that a slot can have by now. */
+  /** Returns the number of distinct values in a slot's family so far. */
   sizeOf(slot: number): number {
     return this.#of(slot).size
   }
 
-  /** Every value that slots, messages and arguments have had. */
+  /** Yields every interned slot value, message and argument. */
   *data(): Generator<Json, void, void> {
     for (const family of this.families.keys()) yield* this.valuesOf(family, 0)
     yield* this.#arguments.values
   }
 
-  /** The values of a family from the one with this number on. */
+  /** Yields a family's values with IDs of at least `from`. */
   *valuesOf(family: number, from: number): Generator<Json, void, void> {
     const values = this.#values[family] as FamilyValues
     for (let id = from; id < values.size; id++) yield values.value(id)
@@ -109,7 +109,7 @@ export class SlotValues implements TrackedValues {
     return this.#of(slot).value(id)
   }
 
-  /** Of a cell's value. */
+  /** Returns the term ID of a cell's value. */
   termOf(slot: number, id: number): number {
     return this.#ofCell(slot).termOf(id)
   }
@@ -159,7 +159,7 @@ export class SlotValues implements TrackedValues {
     return answer(this.valueOf(slot, value), this.argumentValue(argument))
   }
 
-  /** The members of an accumulator's value, as arguments. */
+  /** Returns the distinct argument IDs of the elements that `query` selects from a collection value. */
   membersOf(slot: number, query: string, value: number): readonly number[] {
     const family = this.familyOf[slot] as number
     const question = 2 * family + (query === 'front' ? 1 : 0)
@@ -172,7 +172,7 @@ export class SlotValues implements TrackedValues {
     return ids
   }
 
-  /** An earlier value for which a query has the same answer, or -1 where none is known. */
+  /** Returns the value that this one was derived from, if the deriving operation cannot affect `query`. Otherwise returns -1. */
   sameBefore(slot: number, value: number, query: Query): number {
     const origin = this.#origins[this.familyOf[slot] as number]?.[value]
     if (origin === undefined) return -1

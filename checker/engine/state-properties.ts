@@ -1,4 +1,3 @@
-/** Judges states by all `always` and `sometimes` properties at once, remembering the answer by what they read. */
 import type { Program } from '../language/program.ts'
 import { isLiveness, requireJudgement, wrongText } from '../language/properties.ts'
 import type { Lookup } from '../memo/lookup.ts'
@@ -16,6 +15,7 @@ export interface StateFinding {
   readonly message: string
 }
 
+/** A state property, or one named part of it. */
 interface Part {
   readonly property: string
   readonly kind: 'always' | 'sometimes'
@@ -26,13 +26,13 @@ interface Part {
 
 const nothing: readonly StateFinding[] = []
 
-/** What was found in a state, and the probes that it depends on. */
+/** The findings in a state, and the probes that they depend on. */
 export interface StateVerdict {
   readonly findings: readonly StateFinding[]
   readonly reads: readonly number[]
 }
 
-/** Properties whose verdicts are remembered together. */
+/** Properties that share one cache entry per read set. `useful` decides whether to cache them, and `together` when to split the group. */
 export interface JudgedGroup {
   readonly parts: readonly Part[]
   readonly known: Lookup
@@ -41,7 +41,7 @@ export interface JudgedGroup {
   readonly verdicts: StateVerdict[]
 }
 
-/** A leaf is twice the place of its verdict, plus 1 if that has findings: most verdicts then need no look. */
+/** Encodes a cache value: twice the verdict's index, plus 1 if it has findings. Most hits then do not need to load the verdict. */
 function leafOf(place: number, { findings }: StateVerdict): number {
   return 2 * place + Math.sign(findings.length)
 }
@@ -54,13 +54,17 @@ function isClean(leaf: number): boolean {
   return (leaf & 1) === 0
 }
 
+/**
+ * Evaluates all `always` and `sometimes` properties in a state, caching the result by read set. The properties start in one group with a
+ * single cache. A group that misses too often is split into groups that read fewer slots.
+ */
 export class Judge {
   readonly #trie: Trie = new Trie()
   readonly #machine: Machine
   readonly #memoize: boolean
   readonly #representatives: Representatives
   #parts: readonly Part[]
-  /** Together, they have all parts. */
+  /** A partition of `#parts`. */
   #groups: readonly JudgedGroup[]
 
   constructor(machine: Machine, memoize: boolean, properties: Program['properties'] = machine.program.properties) {
@@ -83,12 +87,12 @@ export class Judge {
     return this.#groups.reduce((sum, { known }) => sum + known.bytes, this.#trie.bytes + this.#representatives.bytes)
   }
 
-  /** To be told of states whose verdict someone else remembered: they show that remembering pays. */
+  /** Counts lookups that an external cache served, so that the miss rate here is not overestimated. */
   countMemoized(states: number): void {
     for (const { useful } of this.#groups) useful.lookups += states
   }
 
-  /** Together, they have all properties. There are others whenever they are divided, or a property is retired. */
+  /** The current partition of the properties. The array is replaced whenever a group is split or a property is retired. */
   get groups(): readonly JudgedGroup[] {
     return this.#groups
   }
@@ -97,7 +101,7 @@ export class Judge {
     return this.#findings(this.#groups, 0, this.#representatives.of(state), state)
   }
 
-  /** Judges a state in which the groups before the one at this place find nothing. `reads` are those of that group alone. */
+  /** Evaluates a state in which the groups before `groupIndex` have no findings. The returned `reads` cover only that one group. */
   verdictFrom(place: number, state: Int32Array): StateVerdict {
     const like = this.#representatives.of(state)
     const groups = this.#groups
@@ -121,7 +125,7 @@ export class Judge {
     return { findings: isFound ? this.#evaluate(this.#parts, state).findings : nothing, reads }
   }
 
-  /** No longer looks at a property: a witness is enough. */
+  /** Stops evaluating a property, for example once it has a witness. */
   retire(property: string): void {
     const parts = this.#parts.filter((part) => part.property !== property)
     if (parts.length === this.#parts.length) return
@@ -137,20 +141,20 @@ export class Judge {
     return { parts, known, useful: new MemoPolicy(this.#memoize), together: togetherness(), verdicts: [] }
   }
 
-  /** What some groups find in a state, from this one on. `like` represents it. */
+  /** Returns the findings of the groups from index `from` on. Cache lookups use the state's `representative`. */
   #findings(groups: readonly JudgedGroup[], from: number, like: Int32Array, state: Int32Array): readonly StateFinding[] {
     for (let place = from; place < groups.length; place++) {
       const group = groups[place] as JudgedGroup
       const leaf = this.#find(group, like)
       if (leaf >= 0 && isClean(leaf)) continue
       const { findings } = this.#verdictOf(group, leaf, state)
-      // Findings are told in the order of the properties.
+      // Reevaluate all properties, to report the findings in declaration order.
       if (findings.length > 0) return groups.length === 1 ? findings : this.#evaluate(this.#parts, state).findings
     }
     return nothing
   }
 
-  /** The leaf for a state, or -1. */
+  /** Returns the cached leaf for a state, or -1 on a miss. */
   #find({ known, useful }: JudgedGroup, state: Int32Array): number {
     useful.lookups++
     return useful.on ? known.find(state) : -1
@@ -169,7 +173,7 @@ export class Judge {
     return verdict
   }
 
-  /** Remembers properties separately where they read less than all of them do. */
+  /** Splits a group by the slots that its properties read, if they differ enough. */
   #divide(group: JudgedGroup): void {
     group.together = togetherness()
     const groups = grouped(group.parts, ({ judgement }) => judgement.slots, false)

@@ -1,7 +1,3 @@
-/**
- * Properties of single changes of a cell, judged while successor lists are made. To such a check, the values before and
- * after are a state of two slots, so it too runs once for all pairs that agree on what it looks at.
- */
 import { invariant } from '../../core/invariant.ts'
 import { PairMap } from '../../core/pair-map.ts'
 import type { Program } from '../language/program.ts'
@@ -12,6 +8,7 @@ import { type TrackedValues, Tracker } from '../memo/tracking.ts'
 import { Trie } from '../memo/trie.ts'
 import type { SlotValues } from './slot-values.ts'
 
+/** A violated step property. */
 export interface StepFailure {
   readonly property: string
   readonly message: string
@@ -22,16 +19,20 @@ interface StepCheck {
   readonly family: string
   readonly sentence: string
   readonly judgement: MemoizedFunction<Judgement>
-  /** Of the values before and after. */
+  /** Probes into the pair of old and new values. */
   readonly probes: Probes
-  /** By slot of the state and probe of the values, the probe that reads the same of that slot. */
+  /** Maps a state slot and a probe into the pair to the equivalent probe into that slot. */
   readonly alike: PairMap
 }
 
 const [before, after] = [0, 1]
 
+/**
+ * Evaluates step properties about a single cell while successor lists are built. The old and new values are treated as a state of two
+ * slots, so each property is memoized by its read set.
+ */
 export class StepChecks {
-  /** Every failure found so far; lists refer to sets of them by number. */
+  /** The distinct sets of failures found so far. List entries refer to them by index. */
   readonly failures: (readonly StepFailure[])[] = []
   readonly #checks: readonly StepCheck[]
   readonly #program: Program
@@ -55,10 +56,10 @@ export class StepChecks {
   }
 
   /**
-   * The number of the set of properties that a step violates, or -1.
-   * @param changes what slots hold after it that held something else before
-   * @param others what is already known to be violated by it
-   * @param reads gets what the answer depends on
+   * Checks a step, and returns the index of its violations in `failures`, or -1 if there are none.
+   * @param changes the new value of each slot that the step changes
+   * @param others violations already found for this step
+   * @param reads receives the probes that the result depends on
    */
   judge(
     changes: readonly (readonly [slot: number, value: number])[],
@@ -77,7 +78,7 @@ export class StepChecks {
         if (family !== written) continue
         const seen: number[] = []
         const result = check.judgement.call(this.#pair, seen)
-        // What a step leaves as it was is the same before and after.
+        // Translate each read, even of the new value, to a read of the old state: the parts that the step does not write come from there.
         for (const probe of seen) {
           const read = this.#ofState(slot, probe, check)
           if (read !== null) reads.push(read)
@@ -92,7 +93,7 @@ export class StepChecks {
     const known = alike.get(slot, probe)
     if (known >= 0) return known
     const { part } = probes.partOf(probe)
-    // The check runs only if the slot changes, and the caller has recorded what that depends on.
+    // Comparing the whole values needs no probe. The check runs only if the slot changes, and the caller has recorded that dependency.
     if (part?.kind === 'equals' && part.path.length + part.otherPath.length === 0) return null
     const found = part === null ? slot : this.#probes.of(slot, part.kind === 'equals' ? { kind: 'whole', path: part.path } : part)
     alike.set(slot, probe, found)
@@ -109,7 +110,10 @@ export class StepChecks {
   }
 }
 
-/** @param member a slot of the family that the property is about */
+/**
+ * Creates the memoized check for one property.
+ * @param member any slot of the family that the property applies to
+ */
 function stepCheck(
   program: Program,
   memo: MemoContext,

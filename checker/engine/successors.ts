@@ -1,8 +1,8 @@
 /**
- * The successors of what a process can see of a state, as lists that are made once. The model's functions run only while a list is made.
+ * The transition cache. It stores successor lists by read set, so the model's guards and effects run only on a cache miss.
  *
- * Sources: transition caching on dependency matrices (Blom, van de Pol & Weber, LTSmin, CAV 2010); here the matrix is
- * observed while the functions run instead of being declared.
+ * Source: transition caching on dependency matrices (Blom, van de Pol & Weber, LTSmin, CAV 2010). Here the matrix is observed while the
+ * functions run instead of being declared.
  */
 
 import type { Lookup } from '../memo/lookup.ts'
@@ -16,36 +16,38 @@ import { Independence } from './independence.ts'
 import { SuccessorLists } from './lists.ts'
 
 /**
- * Neighbours in the model's order whose successors are found together. Members of one process depend on little more than its own slots, and
- * have one list, until it turns out that too many of these are made: members that read other slots than their neighbours then have lists of their
- * own. A member whose argument is taken from a collection, such as an inbox, stands alone and has a list for each argument, which
- * does not depend on what else is in the collection.
+ * Consecutive members (actions with their static argument) that share a cache entry.
+ *
+ * The members of one process read little more than its slots, so they start in one group, which is split if it misses too often. A member
+ * whose argument comes from a collection, such as an inbox, forms a group by itself. It has one list per element, independent of the rest
+ * of the collection.
  */
 export interface ListPart {
   readonly members: readonly number[]
   readonly useful: MemoPolicy
-  /** Whether the members still have one list. */
+  /** Tracks the miss rate at which the group is split. */
   together: MemoPolicy
   readonly known: Lookup
   readonly source: Source | null
-  /** By value of the source's slot, the instances for its arguments. */
+  /** For each value of the source slot, the instances that take its elements. */
   readonly instances: (readonly number[])[]
 }
 
 interface ListOptions {
   readonly keep: boolean
   readonly source?: Source | null
-  /** See `Entries.of`. */
+  /** See `EntryOptions`. */
   readonly goesByParts?: boolean
 }
 
+/** Computes and caches the successor lists of each transition group. */
 export class Successors {
   readonly lists: SuccessorLists
   readonly entries: Entries
   readonly independence: Independence
-  /** How many states were expanded; each looks every part with a single list up once. */
+  /** The number of states expanded, which is also the number of lookups of each group without a source. */
   expansions = 0
-  /** By their places in `parts`. */
+  /** The disabled groups, by their index in the current grouping. */
   idle: IdleParts = new IdleParts(0)
   readonly #runtime: Runtime
   readonly #actions: ActionTable
@@ -53,7 +55,7 @@ export class Successors {
   readonly #lookup: (trie: Trie) => Lookup
   readonly #trie: Trie = new Trie()
   #parts: readonly ListPart[] | null = null
-  /** By instance, the root of its lists, where it has lists of its own. */
+  /** The trie root for each instance that takes its argument from a source. */
   readonly #roots: number[] = []
 
   constructor(runtime: Runtime, actions: ActionTable, memoize: boolean, lookup: (trie: Trie) => Lookup) {
@@ -67,24 +69,24 @@ export class Successors {
     this.independence = new Independence(memo.probes, values, (instance) => actions.elementOf(instance))
   }
 
-  /** Whether lists that are not kept tell which properties steps violate. */
+  /** Whether step properties are also checked for temporary lists. Cached lists are always checked. */
   isJudging = true
 
   get bytes(): number {
     return this.#trie.bytes + this.lists.bytes + this.idle.bytes
   }
 
-  /** Of how many combinations of slots it is known what they lead to. */
+  /** The number of distinct slot combinations whose successors are cached. */
   get combinations(): number {
     return (this.#parts ?? []).reduce((sum, { known }) => sum + known.foundByParts, this.lists.count)
   }
 
-  /** In the model's order. Any state will do: what a part is does not depend on it. */
+  /** Returns the transition groups in the model's order. The grouping does not depend on `state`, so any state will do. */
   parts(state: Int32Array): readonly ListPart[] {
     return this.#parts ?? this.#setParts(this.#actions.groups.flatMap((members) => this.#cut(members, state)))
   }
 
-  /** The successors that a part with a single list has in a state, as a position in `lists`. */
+  /** Returns the offset in `lists` of the successors of a group without a source. */
   of(part: ListPart, state: Int32Array): number {
     const { members, useful, known } = part
     const keep = useful.on
@@ -104,7 +106,7 @@ export class Successors {
     return list
   }
 
-  /** The instances that take their argument from what the source of a part holds in a state. */
+  /** Returns the instances that take an element of the group's source collection in `state`. */
   taking({ members: [member = 0], instances }: ListPart, source: Source, state: Int32Array): readonly number[] {
     const value = state[source.slot] as number
     const known = instances[value]
@@ -114,7 +116,7 @@ export class Successors {
     return found
   }
 
-  /** The successor by one such instance, as a position in `lists`. */
+  /** Returns the offset in `lists` of the successors of one instance from `instancesTaking`. */
   by(instance: number, { useful, source }: ListPart, state: Int32Array): number {
     const keep = useful.on
     if (keep) {
@@ -129,7 +131,7 @@ export class Successors {
     return list
   }
 
-  /** The successors by a few instances, which `wanted` accepts, as a list that is not kept; for whoever would not use the others. */
+  /** Builds a temporary list for only the instances of `actions` that `wanted` accepts, and returns its offset. */
   some(actions: ReadonlySet<number>, wanted: (instance: number) => boolean, state: Int32Array): number {
     const members = [...actions].flatMap((action) => this.#actions.membersOf(action))
     const reads: number[] = []
@@ -137,8 +139,8 @@ export class Successors {
   }
 
   /**
-   * Lists those of some instances that are enabled. `reads` has what it depends on that they are the ones to ask, where they are not taken
-   * from a source, and gets all that the list depends on.
+   * Builds the list of the enabled outcomes of `instances`, and returns its offset.
+   * @param reads the probes that selected the instances (none if they come from a source); receives the rest of the list's read set
    */
   #list(
     instances: readonly number[],
@@ -180,11 +182,11 @@ export class Successors {
     return { members, source, useful: new MemoPolicy(this.#memoize), together: togetherness(), known, instances: [] }
   }
 
-  /** Gives members lists of their own where they read less than all of them do. */
+  /** Splits a group by the slots that its members read, if they differ enough. */
   #divide(part: ListPart): void {
     part.together = togetherness()
     const slotsOf = (member: number): ReadonlySet<number> => this.#actions.slotsOf(member)
-    // Before remembering is given up for all of them: it may be one guard over all servers that spoils it.
+    // Before caching is disabled for the whole group, split it more finely. A single guard over all servers may be causing the misses.
     const groups = part.useful.on ? grouped(part.members, slotsOf, true) : groupedAlike(part.members, slotsOf)
     if (groups.length === 1) return
     this.#setParts((this.#parts ?? []).flatMap((known) => (known === part ? groups.map((members) => this.#part(members, null)) : [known])))

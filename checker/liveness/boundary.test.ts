@@ -9,7 +9,7 @@ interface Counter {
   readonly starts?: readonly number[]
 }
 
-/** Counts from 0 for ever, within a boundary at 3, from which it may return. */
+/** A counter that increases forever, with a boundary at 3. With `returns`, it can reset to 0 from there. */
 function counter({ starts = [0], returns = false, ignoreOutside, ...fairness }: Counter = {}): Model {
   return defineModel({
     name: 'counter',
@@ -52,7 +52,7 @@ function verdicts({ properties }: CheckResult): Record<string, string> {
 }
 
 describe('an execution that leaves the boundary', () => {
-  it.each(['weak', 'strong'] as const)('leaves open what its path there does not settle, where steps are %sly fair', (fair) => {
+  it.each(['weak', 'strong'] as const)('makes properties inconclusive unless its prefix satisfies them, under %s fairness', (fair) => {
     const open = { beyond: 'inconclusive', answered: 'inconclusive', recurs: 'inconclusive', settles: 'inconclusive' }
     for (const strategy of ['bfs', 'dfs'] as const) {
       const result = check(counter({ fair }), { strategy })
@@ -61,12 +61,12 @@ describe('an execution that leaves the boundary', () => {
     }
   })
 
-  it('changes nothing where one that stays inside breaks the property', () => {
+  it('does not hide a counterexample that stays inside', () => {
     expect(check(counter()).properties['beyond']).toMatchObject({ verdict: 'violated', trace: { loop: 0, steps: [] } })
     expect(check(counter({ fair: 'weak' }), { fairness: false }).properties['beyond']?.verdict).toBe('violated')
   })
 
-  it('is possible while it is put off, also where fairness asks for it by its steps', () => {
+  it('counts as an enabled step for a fairness condition on steps', () => {
     const model = defineModel({
       name: 'leaving',
       about: '',
@@ -91,13 +91,13 @@ describe('an execution that leaves the boundary', () => {
     expect(verdicts(check(model, { fairness: false }))).toEqual({ out: 'violated' })
   })
 
-  it('is named by the action that takes it out', () => {
+  it('is reported with the action that leaves', () => {
     expect(check(counter({ fair: 'weak' })).properties['beyond']?.message).toBe(
       'undecided: an execution leaves the boundary in step 4, by count, and the states outside are not explored',
     )
   })
 
-  it('may begin outside', () => {
+  it('is reported when an initial state is outside', () => {
     const result = check(counter({ fair: 'weak', starts: [3, 4] }), { properties: ['settles'] })
     expect(result.properties['settles']).toMatchObject({
       verdict: 'inconclusive',
@@ -105,7 +105,7 @@ describe('an execution that leaves the boundary', () => {
     })
   })
 
-  it('is ignored where the model says why, which the result repeats with what rests on it', () => {
+  it('is ignored with ignoreOutside, whose reason is attached to the verdicts that depend on it', () => {
     const ignoring = counter({ fair: 'weak', returns: true, ignoreOutside: 'nobody counts that far' })
     const result = check(ignoring, { properties: ['inside', 'recurs'] })
     const because = 'executions that leave the boundary are ignored: nobody counts that far'
@@ -114,7 +114,7 @@ describe('an execution that leaves the boundary', () => {
     expect(result.properties['recurs']).toMatchObject({ verdict: 'holds', message: because })
   })
 
-  it('is not ignored where every fair one leaves, which would make anything true', () => {
+  it('is not ignored when every fair execution leaves, which would make properties hold vacuously', () => {
     const { properties } = check(counter({ fair: 'weak', ignoreOutside: 'nobody counts that far' }))
     expect(properties['inside']).toMatchObject({ verdict: 'holds', message: null })
     expect(properties['beyond']).toMatchObject({
@@ -124,7 +124,7 @@ describe('an execution that leaves the boundary', () => {
     })
   })
 
-  it('is not ignored without a reason', () => {
+  it('cannot be ignored without a written reason', () => {
     for (const reason of ['', ' ', true]) {
       expect(() => check(counter({ ignoreOutside: reason as string }))).toThrow(
         'ignoreOutside of model counter must explain in a sentence why executions outside the boundary do not matter',
@@ -133,7 +133,7 @@ describe('an execution that leaves the boundary', () => {
   })
 })
 
-describe('a state that nothing within the boundary is like', () => {
+describe('a sometimes property with no witness inside the boundary', () => {
   const reaching = (n: number, more: Pick<Counter, 'starts' | 'ignoreOutside'> = {}): Model => {
     const model = counter(more)
     return {
@@ -142,7 +142,7 @@ describe('a state that nothing within the boundary is like', () => {
     }
   }
 
-  it.each(['bfs', 'dfs'] as const)('may be outside, by %s', (strategy) => {
+  it.each(['bfs', 'dfs'] as const)('is inconclusive when an execution leaves the boundary, with %s', (strategy) => {
     expect(check(reaching(3), { strategy })).toMatchObject({ verdict: 'holds' })
     expect(check(reaching(9), { strategy })).toMatchObject({
       verdict: 'inconclusive',
@@ -157,14 +157,14 @@ describe('a state that nothing within the boundary is like', () => {
     })
   })
 
-  it('may be where the model begins', () => {
+  it('is inconclusive when an initial state is outside', () => {
     expect(check(reaching(9, { starts: [3, 9] })).properties['there']).toMatchObject({
       verdict: 'inconclusive',
       message: 'undecided: an initial state is outside the boundary; exclude it with `initially`',
     })
   })
 
-  it('does not exist where what is outside is ignored', () => {
+  it('is violated when ignoreOutside is set', () => {
     expect(check(reaching(9, { ignoreOutside: 'nobody counts that far' })).properties['there']).toMatchObject({
       verdict: 'violated',
       message: 'no reachable state satisfies it; executions that leave the boundary are ignored: nobody counts that far',
@@ -172,7 +172,7 @@ describe('a state that nothing within the boundary is like', () => {
   })
 })
 
-describe('what was not explored', () => {
+describe('an incomplete search', () => {
   it.each<CheckOptions>([
     { strategy: 'bfs', maxDepth: 2 },
     { strategy: 'dfs', maxDepth: 2 },
@@ -180,7 +180,7 @@ describe('what was not explored', () => {
     { strategy: 'random', walks: 20 },
     { strategy: 'pct', walks: 20 },
     { strategy: 'random', walks: 20, maxDepth: 2 },
-  ])('is no reason for a property to hold: %j', (options) => {
+  ])('never reports that a liveness property holds: %j', (options) => {
     const ignoring = counter({ fair: 'weak', ignoreOutside: 'nobody counts that far' })
     expect(new Set(Object.values(verdicts(check(ignoring, options))))).toEqual(new Set(['inconclusive']))
   })

@@ -11,7 +11,7 @@ import { bfs } from '../strategies/bfs.ts'
 import { limits } from '../strategies/limits.ts'
 import { decideLiveness, type Liveness } from './decide.ts'
 
-/** A server that answers a client, which may ask again; and two ways in which the answer may be put off. */
+/** A client that repeatedly sends requests to a server. The server toggles between busy and idle, and can answer only while idle. */
 function answering(fair: 'weak' | 'strong' | undefined): Model {
   return defineModel({
     name: 'answering',
@@ -48,7 +48,7 @@ function answering(fair: 'weak' | 'strong' | undefined): Model {
   })
 }
 
-/** Node 0 tells node 1 something, over a network with faults. */
+/** Node 0 sends one piece of news to node 1 over a faulty network. */
 function telling(options: { heals?: boolean; drops?: number; partitions?: number; fair?: 'weak' | 'strong'; again?: boolean }): Model {
   const { fair, again, ...faults } = options
   return defineModel({
@@ -80,13 +80,13 @@ function verdict(model: Model, options: CheckOptions = {}): string | undefined {
 }
 
 describe('fairness', () => {
-  it('weak, asks for an action that stays enabled; strong, for one that is enabled again and again', () => {
+  it('forces an intermittently enabled action only when it is strong', () => {
     expect(verdict(answering(undefined))).toBe('violated')
     expect(verdict(answering('weak'))).toBe('violated')
     expect(verdict(answering('strong'))).toBe('holds')
   })
 
-  it('of each element asks for every message, which that of the inbox does not', () => {
+  it("with 'each' forces the delivery of every message, unlike strong fairness of the inbox", () => {
     const two = (fair: 'strong' | 'each'): Model =>
       defineModel({
         name: 'two',
@@ -114,7 +114,7 @@ describe('fairness', () => {
     expect(verdict(two('each'))).toBe('holds')
   })
 
-  it('of a process as a whole asks for any of its steps, and no more', () => {
+  it("with 'process' forces some step of the process, but no particular one", () => {
     const worker = (fair: 'weak' | 'process'): Model =>
       defineModel({
         name: 'worker',
@@ -154,7 +154,7 @@ describe('fairness', () => {
     expect(verdicts(worker('process'))).toEqual(['holds', 'violated'])
   })
 
-  it('of steps asks for one that satisfies the condition, whichever action takes it', () => {
+  it('on steps forces a step that satisfies the condition, by any action', () => {
     const drawing = (fair: 'weak' | 'strong' | null): Model =>
       defineModel({
         name: 'drawing',
@@ -186,18 +186,18 @@ describe('fairness', () => {
     expect(verdictOf('strong', { fairness: false })).toBe('violated')
   })
 
-  it('is what the lasso respects: the loop sees the weakly fair action disabled', () => {
+  it('is respected by the lasso, whose loop visits a state that disables the weakly fair action', () => {
     const { trace } = check(answering('weak')).properties['answered'] as CheckResult['properties'][string]
     expect(trace?.steps.map(({ action }) => action)).toEqual(['ask', 'toggle', 'toggle'])
     expect(trace?.loop).toBe(1)
   })
 
-  it('left aside, allows every execution to stop', () => {
+  it('lets an execution stutter anywhere when it is turned off', () => {
     const { properties } = check(answering('strong'), { fairness: false })
     expect(properties['answered']).toMatchObject({ verdict: 'violated', trace: { loop: 1, steps: [{ action: 'ask' }], fairness: false } })
   })
 
-  it('of a step that changes nothing, asks for nothing', () => {
+  it('has no effect on an action that does not change the state', () => {
     const idle = defineModel({
       name: 'idle',
       about: '',
@@ -216,7 +216,7 @@ describe('fairness', () => {
     expect(verdict(idle)).toBe('violated')
   })
 
-  it('is for each static argument by itself', () => {
+  it('applies to each static argument separately', () => {
     const two = (fair: 'weak' | undefined): Model =>
       defineModel({
         name: 'two',
@@ -239,24 +239,24 @@ describe('fairness', () => {
 })
 
 describe('a network', () => {
-  it('may keep a message for ever, unless its delivery is declared fair', () => {
+  it('may delay a message forever unless delivery is fair', () => {
     expect(verdict(telling({}))).toBe('violated')
     expect(verdict(telling({ fair: 'weak' }))).toBe('holds')
   })
 
-  it('may lose a message, which sending again makes good within the budget', () => {
+  it('may drop messages, which retransmission overcomes within the drop budget', () => {
     expect(verdict(telling({ fair: 'weak', drops: 2 }))).toBe('violated')
     expect(verdict(telling({ fair: 'weak', drops: 2, again: true }))).toBe('holds')
   })
 
-  it('may stay parted for ever, unless it heals', () => {
+  it('may stay partitioned forever unless it heals', () => {
     expect(verdict(telling({ fair: 'weak', partitions: 2 }))).toBe('violated')
     expect(verdict(telling({ fair: 'weak', partitions: 2, heals: true }))).toBe('holds')
   })
 })
 
 describe('each kind of property', () => {
-  // It goes 0, 1, 2, 3 and then from 3 back to 2, for ever.
+  // The only execution is 0, 1, 2, 3, 2, 3, ...
   const rho = defineModel({
     name: 'rho',
     about: '',
@@ -294,7 +294,7 @@ describe('each kind of property', () => {
     }),
   })
 
-  it('means what temporal logic says', () => {
+  it('has its temporal-logic meaning', () => {
     const { properties, verdict: whole, unasked, violations } = check(rho)
     const said = Object.entries(properties).map(([name, { verdict: each, message }]) => `${name} ${each}: ${message}`)
     expect(said).toEqual([
@@ -314,7 +314,7 @@ describe('each kind of property', () => {
     expect(check(rho, { maxViolations: 3 }).violations.map(({ property }) => property)).toEqual(['misses', 'precedes', 'passes'])
   })
 
-  it.each(['random', 'pct'] as const)('is found to be broken by %s walks among what they meet, or else left undecided', (strategy) => {
+  it.each(['random', 'pct'] as const)('is either refuted or left inconclusive by %s walks', (strategy) => {
     const { properties, verdict: whole, violations, walks } = check(rho, { strategy, walks: 50 })
     expect(whole).toBe('violated')
     expect(walks).toBeLessThan(50)
@@ -326,7 +326,7 @@ describe('each kind of property', () => {
     })
   })
 
-  it('is left undecided at a limit, which says so', () => {
+  it('is inconclusive at the state limit, with a message that names the limit', () => {
     const { properties, verdict: whole } = check(rho, { maxStates: 2 })
     expect(whole).toBe('inconclusive')
     expect(properties['reaches']).toMatchObject({
@@ -336,9 +336,9 @@ describe('each kind of property', () => {
   })
 })
 
-describe('a limit that is reached while liveness is decided', () => {
-  it('leaves liveness undecided, and what the search has shown as it is', () => {
-    // Only the graph asks what liveness properties test.
+describe('a limit reached during liveness checking', () => {
+  it('leaves liveness inconclusive and preserves the safety verdicts', () => {
+    // Liveness predicates are first evaluated while the graph is built, so the abort happens after the search.
     const controller = new AbortController()
     const model = defineModel({
       name: 'long',
@@ -368,8 +368,8 @@ describe('a limit that is reached while liveness is decided', () => {
   })
 })
 
-describe('a lack of memory', () => {
-  it.each([1, 2, 3])('at allocation %d of the work on liveness leaves the property undecided', (failing) => {
+describe('running out of memory', () => {
+  it.each([1, 2, 3])('at allocation %d of liveness checking leaves the property undecided', (failing) => {
     const machine = new Machine(program(answering('strong')), { checkPurity: true, memoize: true })
     const bounds = limits({})
     const space = new Space(machine, () => {})
@@ -388,7 +388,7 @@ describe('a lack of memory', () => {
   })
 })
 
-describe('what is wrong with a model', () => {
+describe('an invalid model', () => {
   const broken = (fair: unknown, test: unknown): Model =>
     defineModel({
       name: 'broken',
@@ -398,7 +398,7 @@ describe('what is wrong with a model', () => {
       properties: (on) => ({ p: on.eventually('p', test as () => boolean) }),
     })
 
-  it('is told where fairness is another word, or a test is no function or answers in words', () => {
+  it('is rejected for an unknown fairness, or a predicate that is not a function or returns a string', () => {
     expect(() => check(broken('wek', () => true))).toThrow(
       "actions of model broken: fair must be 'weak', 'strong', 'each' or 'process', not \"wek\"",
     )

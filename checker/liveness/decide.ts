@@ -1,16 +1,19 @@
 /**
- * Decides properties of whole executions (`eventually`, `leadsTo`, `alwaysEventually`, `stabilizes`) after a search that
- * saw every state. Each is violated iff some fair execution owes something for ever, that is, iff the graph has a lasso:
- * a prefix that leads to a fair component in which the execution can stay and owe.
+ * Checks liveness properties (`eventually`, `leadsTo`, `alwaysEventually`, `stabilizes`, `remains`) on the complete state graph.
  *
- * Fairness is that of TLA+ (Lamport, Specifying Systems, 2002, chapter 8): an execution may stutter anywhere for ever, unless
- * that passes over a fair unit.
+ * A property is violated if and only if some fair execution leaves an obligation unmet forever. In a finite graph that is a lasso: a prefix
+ * to a fair component, and a loop within it. Each property is checked in three steps:
+ * 1. Compute the region of states in which the obligation is pending (`prefixes.ts`).
+ * 2. Find the fair components of that region (`fair-components.ts`).
+ * 3. If there is one, build a shortest prefix to it and a short fair loop through it (`loops.ts`).
  *
- * An execution that leaves the boundary leaves the question open, unless its path up to there satisfies the property whatever follows.
- * Only `eventually` can be satisfied by a path: by one that has reached its goal. For the other kinds, every step out of the boundary
- * counts, since a request without an answer, or the last state that satisfies the goal, may be outside. Weak and strong fairness make no
- * difference: they exclude infinite executions, and every path can be continued fairly (Lamport, section 8.9.2, machine closure). So
- * the space outside is one more state in which an execution may stop and that satisfies nothing.
+ * Fairness is that of TLA+ (Lamport, Specifying Systems, 2002, chapter 8): an execution may stutter forever in any state, unless that
+ * starves a fairness unit.
+ *
+ * An execution that leaves the boundary makes a property inconclusive, unless its prefix satisfies the property whatever follows. For
+ * `eventually`, that is a prefix that has reached the goal. For `leadsTo`, `alwaysEventually` and `stabilizes`, every exit counts, since an
+ * unanswered request or the last goal state may lie outside. Fairness makes no difference, because every prefix has a fair continuation
+ * (machine closure; Lamport, section 8.9.2). The outside is therefore modelled as one extra state that may stutter and satisfies nothing.
  */
 import { isOutOfMemory } from '../../core/budget.ts'
 import { isLiveness, type LivenessKind, type LivenessProperty, requireJudgement, type StepProperty } from '../language/properties.ts'
@@ -22,35 +25,39 @@ import { buildGraph, graphBytes, type StateGraph, type StepTest, without } from 
 import { Loops } from './loops.ts'
 import { beginning, type PhaseOf, type Prefix, Prefixes } from './prefixes.ts'
 
-/** A counterexample, as instances of actions. */
+/** A liveness counterexample: an initial state ID, then the action instances of the prefix and of the loop. */
 export interface Lasso {
   readonly property: string
   readonly kind: LivenessKind
   readonly initial: number
   readonly prefix: readonly number[]
-  /** Repeated for ever; nothing at all where the execution stops. */
+  /** The instances that repeat forever. Empty if the execution ends by stuttering. */
   readonly loop: readonly number[]
 }
 
+/** The result of checking all liveness properties. */
 export interface Liveness {
-  /** What ended the work before every property was decided. */
+  /** The limit that stopped the check before every property was decided, or `null`. */
   readonly limit: Limit | null
-  /** Per property that was decided, a counterexample, or `null` where no execution within the boundary is one. */
+  /** For each decided property, its counterexample, or `null` if there is none inside the boundary. */
   readonly decided: ReadonlyMap<string, Lasso | null>
-  /** Per property without a counterexample that an execution outside the boundary may violate, a shortest path there. */
+  /** For each property that has no counterexample but could be violated outside the boundary, a shortest path to the outside. */
   readonly leaving: ReadonlyMap<string, Prefix>
-  /** Those that hold since no state satisfies their first condition. */
+  /** The `leadsTo` properties that hold vacuously, because no state satisfies their trigger. */
   readonly unasked: readonly string[]
-  /** Whether no execution is fair, which makes every property true that is about fair ones. */
+  /** Whether the model has no fair execution, so that every liveness property would hold vacuously. */
   readonly isVacuous: boolean
-  /** Whether a fair execution stays within the boundary. Otherwise, ignoring those that leave it would make every property true. */
+  /**
+   * Whether some fair execution stays inside the boundary. If none does, ignoring those that leave would make every property hold
+   * vacuously.
+   */
   readonly stays: boolean
   readonly graphBytes: number
 }
 
 /**
- * Decides all liveness properties of a program; the exploration must have been complete.
- * @param size looks at the states before this number only: a lasso among them is one; that there is none says nothing
+ * Checks all liveness properties of a program, yielding progress. The exploration must be complete.
+ * @param size restricts the graph to states with lower IDs. A lasso found there is real, but finding none proves nothing.
  */
 export function* decideLiveness(
   search: Search,
@@ -108,16 +115,17 @@ export function* decideLiveness(
   return result(null)
 }
 
+/** A liveness property with its predicates memoized. */
 interface Claim {
   readonly property: string
   readonly kind: LivenessKind
-  /** What satisfies it, and before that, if anything, what asks for it. */
+  /** The state predicates: `[goal]` or `[trigger, goal]`. */
   readonly tests: readonly MemoizedFunction<boolean>[]
-  /** Steps that an execution cannot go on taking if it violates the property. */
+  /** A predicate for steps that a violating loop must not contain, or `null`. */
   readonly step: StepTest | null
 }
 
-/** The name of a claim that every fair execution violates. */
+/** The name of a synthetic claim that every fair execution violates. It detects whether one exists. */
 const anyExecution = ''
 
 function claimsOf({ space: { machine, cut } }: Search): Claim[] {
@@ -143,7 +151,11 @@ function claimsOf({ space: { machine, cut } }: Search): Claim[] {
   return mayBeVacuous ? [...claims, never()] : claims
 }
 
-/** @param lingering the graph without the steps that satisfy the property, in which an execution must stay to violate it */
+/**
+ * Checks one property. Returns a counterexample, or else a path on which its obligation is pending when it leaves the boundary.
+ * @param loopGraph `graph` without the steps that a violating loop must not contain
+ * @param satisfied the truth values of the claim's state predicates, per state
+ */
 function* decide(
   graph: StateGraph,
   lingering: StateGraph,
@@ -157,7 +169,7 @@ function* decide(
   from[outside] = 1
   const owes = (state: number): boolean => goal[state] === 0
   const prefixes = (): Prefixes => new Prefixes(graph, monitorOf(kind, goal, from), reserve)
-  // Where the whole space is of interest, paths are only needed for a counterexample.
+  // These two kinds have regions that do not depend on the prefix, so paths are only computed if they have to be reported.
   const early = kind === 'alwaysEventually' || kind === 'stabilizes' ? null : prefixes()
   const region = early?.region() ?? (kind === 'stabilizes' ? new Uint8Array(graph.size).fill(1) : goal.map((bit) => 1 - bit))
   const wanted = kind === 'stabilizes' ? owes : () => true
@@ -176,9 +188,12 @@ function* decide(
   return { lasso: { property, kind, initial, prefix, loop }, exit: null }
 }
 
-/** Of equally near states to begin a loop in, so many are tried. */
+/** The maximum number of equally near entry states whose loops are compared to find the shortest. */
 const entriesMax = 8
 
+/**
+ * Returns the monitor for a kind of property. Phase 1 means that an execution which stays in the region from here on can be a violation.
+ */
 function monitorOf(kind: LivenessKind, goal: Uint8Array, from: Uint8Array): PhaseOf {
   switch (kind) {
     case 'eventually':

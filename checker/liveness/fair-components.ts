@@ -1,35 +1,41 @@
 /**
- * Fair strongly connected components: sets of states in which an execution can go round for ever such that every weakly
- * fair unit is taken inside or disabled somewhere inside, and every strongly fair one is taken inside or enabled nowhere
- * inside. A single state is a component too, since an execution may stutter there.
+ * Finds fair strongly connected components: sets of states in which an execution can loop forever without starving a fairness unit. A
+ * single state counts as a component, since an execution may stutter there.
  *
- * Where a component starves a strongly fair unit, the states that enable it are left out and the rest is searched again;
- * where it starves a weakly fair one, so does every part of it.
+ * Tarjan's algorithm, without recursion, splits the region into components. Each is then classified:
+ * - If a weakly fair unit is enabled in all its states and taken on none of its edges, it is discarded, since every subset starves that
+ *   unit too.
+ * - If a strongly fair unit is enabled in some state and taken on no edge, no fair loop can visit the states that enable it. They are
+ *   removed, and the remainder is queued to be split again.
+ * - Otherwise it is fair: a loop through all its edges satisfies every unit.
  *
- * Sources: Tarjan, Depth-first search and linear graph algorithms, SIAM J. Comput. 1(2), 1972, without recursion; Emerson &
- * Lei, Modalities for model checking, Science of Computer Programming 8(3), 1987.
+ * Every fair loop stays within a component that is accepted or queued. A remainder no longer enables the starved unit, so a state is
+ * searched at most once more per strongly fair unit.
+ *
+ * Sources: Tarjan, Depth-first search and linear graph algorithms, SIAM J. Comput. 1(2), 1972; Emerson & Lei, Modalities for model
+ * checking, Science of Computer Programming 8(3), 1987.
  */
 import type { StateGraph } from './graph.ts'
 
 export interface FairSearch {
-  /** 1 for the states among which components are sought. */
+  /** 1 for each state to include in the search. */
   readonly region: Uint8Array
-  /** Components need a state of which this is true; by default, any will do. */
+  /** A component is accepted only if one of its states satisfies this predicate. By default, all states do. */
   readonly wanted?: (state: number) => boolean
-  /** To be told before an allocation. */
+  /** Called with the size of each allocation before it is made. */
   readonly reserve: (bytes: number) => void
 }
 
 /**
- * Finds them all, yielding now and then.
- * @returns per state, minus the number of its fair component, or 0
+ * Finds all fair components in the region, yielding periodically so that the caller can check its limits.
+ * @returns for each state, a negative ID of its fair component, or 0 if it is in none
  */
 export function* fairComponents(graph: StateGraph, { region, wanted, reserve }: FairSearch): Generator<void, Int32Array, void> {
   const { size, starts, targets } = graph
   reserve(4 * 5 * size)
-  // When a state was first met: 0 for never, `done` for states whose component is known or that are not looked at.
+  // Tarjan's discovery index: 0 if unvisited, positive while on the stack, and `done` if classified or outside the region.
   const order = new Int32Array(size).fill(done)
-  // The earliest state on the stack that can be reached from here; later, the state's component.
+  // Tarjan's lowlink while a state is on the stack, and its component ID afterwards.
   const low = new Int32Array(size)
   const next = new Int32Array(size)
   const stack = new Int32Array(size)
@@ -88,9 +94,9 @@ export function* fairComponents(graph: StateGraph, { region, wanted, reserve }: 
 const done = -1
 const pauseInterval = 1 << 16
 
-/** Judges components, and numbers those that are fair. */
+/** Classifies components, and labels the states of the fair ones. */
 class Components {
-  /** States left over of components that starve a strongly fair unit. */
+  /** Remainders of components that starved a strongly fair unit, waiting to be searched again. */
   readonly unsearched: Int32Array[] = []
   readonly #graph: StateGraph
   readonly #numbers: Int32Array
@@ -109,7 +115,9 @@ class Components {
     this.#ever = new Int32Array(graph.words)
   }
 
-  /** Judges the component of the states from one place of the stack to another. Most have one state, so nothing is allocated. */
+  /**
+   * Labels the component `stack[from..to)` with a new ID if it is fair, and with 0 if not. Most have one state, so this avoids allocating.
+   */
   judge(stack: Int32Array, from: number, to: number): void {
     const number = --this.#last
     let isWanted = false
@@ -129,7 +137,7 @@ class Components {
     for (let word = 0; word < words; word++) {
       const idle = ~(this.#taken[word] as number)
       if (((weak[word] as number) & (this.#always[word] as number) & idle) !== 0) return false
-      // From here on, what is enabled somewhere and starves.
+      // Reuse `#enabledSomewhere` for the strongly fair units that are starved.
       this.#ever[word] = (strong[word] as number) & (this.#ever[word] as number) & idle
       if (this.#ever[word] !== 0) starved = true
     }
@@ -140,7 +148,7 @@ class Components {
     return false
   }
 
-  /** Which units are taken inside, enabled everywhere, and enabled anywhere. */
+  /** Computes which units are taken on an edge inside the component, enabled in all its states, and enabled in any. */
   #survey(stack: Int32Array, from: number, to: number, number: number): void {
     const { words, starts, targets, instances, unitOf, enabled, units, taking } = this.#graph
     const first = units.length - taking.length
@@ -169,7 +177,7 @@ class Components {
     this.#taken[unit >> 5] = (this.#taken[unit >> 5] as number) | (1 << (unit & 31))
   }
 
-  /** Whether a state enables what starves. */
+  /** Returns whether a state enables a starved unit. Valid only after `#isFair` has computed them. */
   #enables(state: number): boolean {
     const { words, enabled } = this.#graph
     for (let word = 0; word < words; word++) {

@@ -1,4 +1,3 @@
-/** A lasso as a trace, run once more in the plain simulation, which verifies it and tells in words what is wrong. */
 import { UserError } from '../../core/errors.ts'
 import { judgeLasso } from '../interpreter/check-lasso.ts'
 import { initialStateOf, type State, simulation } from '../interpreter/simulation.ts'
@@ -7,6 +6,10 @@ import type { Search } from '../search/search.ts'
 import { type How, record, stepOf } from '../search/traces.ts'
 import type { Lasso } from './decide.ts'
 
+/**
+ * Converts a lasso to a trace. Replays it in the unmemoized simulation, which confirms the violation and supplies its message.
+ * @throws UserError `impure` if the replay differs
+ */
 export function lassoTrace(lasso: Lasso, search: Search, how: How): Trace {
   const { space } = search
   const program = space.machine.given

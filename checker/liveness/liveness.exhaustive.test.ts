@@ -1,5 +1,7 @@
 /**
- * FUZZ_SEED=7 EFFORT=50 npx vitest run checker/liveness   looks further.
+ * Compares liveness checking with a brute-force search, on random graphs and random models.
+ *
+ * For a longer run: FUZZ_SEED=7 EFFORT=50 npx vitest run checker/liveness
  */
 import fc from 'fast-check'
 import sum from 'lodash/sum.js'
@@ -24,24 +26,24 @@ const numRuns = effort(120)
 
 const statesMax = 9
 
-/** A graph as text: per action its fairness and, per element of `each` and per state, where it leads. */
+/** A generated graph. Each action has a fairness and, for each `each` argument and state, a list of successors. */
 interface RandomGraph {
   readonly initial: readonly number[]
   readonly beyond: number
-  /** How all actions are fair that are: what a process is fair in shows only where several of its actions are. */
+  /** If set, overrides the fairness of every fair action. Process fairness is only exercised when several actions have it. */
   readonly alike: Fairness | null
   readonly actions: readonly {
     readonly fair: '' | Fairness
     readonly each: boolean
     readonly leads: readonly (readonly number[])[][]
   }[]
-  /** Steps that are fair whichever action takes them, by the states before and after; and perhaps where they are enabled. */
+  /** Fairness conditions on steps, as matrices over the states before and after, with an optional `enabled` predicate. */
   readonly fairSteps: readonly {
     readonly strength: FairCondition['strength']
     readonly steps: readonly (readonly boolean[])[]
     readonly enabled: readonly boolean[] | null
   }[]
-  /** Per liveness property, which states satisfy its parts. */
+  /** Truth tables for the properties' state predicates. */
   readonly sets: readonly (readonly boolean[])[]
 }
 
@@ -75,8 +77,8 @@ const randomGraph: fc.Arbitrary<RandomGraph> = fc.record({
 })
 
 /**
- * What becomes of the state outside the boundary: it is left out, it is a state like the others, or it is the worst there could be, where
- * an execution stops, asks, and satisfies nothing.
+ * How to treat the state outside the boundary: prune it, explore it normally, or make it the worst case, a terminal state that satisfies
+ * every trigger and no goal.
  */
 type Outside = 'left out' | 'explored' | 'worst'
 
@@ -125,7 +127,7 @@ function graphModel({ initial, beyond, alike, actions, fairSteps, sets }: Random
   })
 }
 
-/** The set of states in which `answered` asks. */
+/** Index in `sets` of the trigger predicate. */
 const asking = 1
 
 function livenessOf<L extends { at: ReturnType<typeof cell<number>> }>(
@@ -144,7 +146,7 @@ function livenessOf<L extends { at: ReturnType<typeof cell<number>> }>(
 }
 
 describe('on random graphs', () => {
-  it('each verdict is that of brute force, with fairness and without, by bfs and by dfs', () => {
+  it('bfs and dfs give the brute-force verdict, with and without fairness', () => {
     const counts = { violated: 0, holds: 0, inconclusive: 0 }
     everyGraph((model, graph) => {
       for (const fairness of [true, false]) {
@@ -160,24 +162,24 @@ describe('on random graphs', () => {
             expect(`${name} ${properties[name]?.verdict}`).toBe(`${name} ${expected}`)
             expect(properties[name]?.trace?.loop ?? null).toBe(broken?.stem ?? null)
           }
-          // What is definite within the boundary stays so without it.
+          // A definite verdict must still be correct when the boundary is removed.
           if (expected !== 'inconclusive') expect(`${name} ${brokenBy(explored, name) === null}`).toBe(`${name} ${expected === 'holds'}`)
           counts[expected]++
         }
       }
     })
-    // No answer may be rare, or this would show little.
+    // Each verdict must be common, or the test would prove little.
     expect(Math.min(...Object.values(counts)) / sum(Object.values(counts))).toBeGreaterThan(0.1)
   })
 
-  it('each property that is broken is found to be by walks that meet all states, and no other is', () => {
+  it('random walks find exactly the violated properties, and PCT walks report no false violation', () => {
     everyGraph((model) => {
       const space = spaceOf(model, true)
       for (const strategy of ['random', 'pct'] as const) {
         const { properties } = check(model, { strategy, walks: 64, maxDepth: 30, maxViolations: Number.POSITIVE_INFINITY })
         for (const [name, { verdict, trace }] of Object.entries(properties)) {
           const broken = brokenBy(space, name)
-          // PCT walks may not meet all states, however many they are.
+          // PCT walks can miss states, however many there are.
           if (broken === null || strategy === 'random') expect(`${name} ${verdict}`).toBe(`${name} ${broken ? 'violated' : 'inconclusive'}`)
           if (trace !== null) expectLasso(program(model), trace)
         }
@@ -185,14 +187,14 @@ describe('on random graphs', () => {
     })
   })
 
-  it('each counterexample is a fair execution that comes back and breaks its property', () => {
+  it('every counterexample is a fair lasso that violates its property', () => {
     everyGraph((model) => {
       const { properties } = check(model)
       for (const { trace } of Object.values(properties)) if (trace !== null) expectLasso(program(model), trace)
     })
   })
 
-  it('no lasso that is drawn at random and judged broken is of a property that holds', () => {
+  it('a property that a random lasso violates is reported as violated', () => {
     let broken = 0
     fc.assert(
       fc.property(randomGraph, fc.infiniteStream(fc.nat(99)), (graph, choices) => {
@@ -214,8 +216,8 @@ describe('on random graphs', () => {
   })
 })
 
-describe('on random models over the whole language', () => {
-  it('each verdict is that of brute force, and each counterexample a lasso', () => {
+describe('on random models that use the whole modelling language', () => {
+  it('verdicts match brute force, and every counterexample is a valid lasso', () => {
     let decided = 0
     fc.assert(
       fc.property(randomLivenessModel, ({ model }) => {
@@ -250,7 +252,7 @@ function spaceOf(model: Model, fairness: boolean): PlainSpace {
   return space
 }
 
-/** Models whose own code fails are of no interest here. */
+/** Returns `null` if `run` throws, to skip models whose own code fails. */
 function attempted<T>(run: () => T): T | null {
   try {
     return run()
@@ -275,7 +277,7 @@ function expectLasso(p: ReturnType<typeof program>, trace: Trace): void {
   expect(judged).toEqual({ property: trace.property, kind: trace.kind, part: null, message: trace.message })
 }
 
-/** A walk that ends where it was before, or where nothing is taken any more. */
+/** Returns a random walk of up to 12 steps, which ends in a loop or by stuttering. */
 function randomLasso(sim: Simulation, choices: Iterator<number>): Parameters<typeof judgeLasso>[2] {
   const choose = <T>(all: readonly T[]): T => all[(choices.next().value as number) % all.length] as T
   const states: State[] = [choose(sim.initialStates().filter((at) => sim.inside(at)))]

@@ -1,30 +1,30 @@
-/** Short loops through a fair component: from a state back to it, taking or seeing disabled what fairness asks for on the way. */
 import { invariant } from '../../core/invariant.ts'
 import { type StateGraph, unitsOf } from './graph.ts'
 
 export interface LoopSearch {
   readonly graph: StateGraph
-  /** Per state, the number of its fair component. */
+  /** The fair component ID of each state, from `fairComponents`. */
   readonly components: Int32Array
-  /** A state of which this is true must be on the loop; by default, any will do. */
+  /** The loop must visit a state that satisfies this predicate. */
   readonly wanted: (state: number) => boolean
   readonly reserve: (bytes: number) => void
 }
 
-/** Edges by number, each from where the one before it leads. */
+/** A path, as a sequence of edge indexes. */
 type Walk = readonly number[]
 
-/** What a loop must still do. */
+/** The requirements that a partial loop has not met yet. `take` holds the strongly fair units that it must take. */
 interface Debt {
   readonly take: ReadonlySet<number>
-  /** Weakly fair units, which it is enough to see disabled. */
+  /** Weakly fair units that it must either take or visit a state that disables. */
   readonly disable: ReadonlySet<number>
   readonly seeWanted: boolean
 }
 
+/** Builds short fair loops within a fair component. The loops are found greedily and are not always the shortest. */
 export class Loops {
   readonly #search: LoopSearch
-  /** Per state, the edge by which the search for a path met it; -1 before. */
+  /** For each state, the edge by which the current BFS reached it, or -1. */
   readonly #via: Int32Array
   readonly #from: Int32Array
 
@@ -35,13 +35,13 @@ export class Loops {
     this.#from = new Int32Array(search.graph.size)
   }
 
-  /** A loop through this state, as instances of actions; an empty one where the execution may as well stop there. */
+  /** Returns a fair loop through `state`, as action instances. It is empty if stuttering in that state is already a counterexample. */
   through(state: number): number[] {
     const { instances } = this.#search.graph
     return this.#shortened(state, this.#greedy(state)).map((edge) => instances[edge] as number)
   }
 
-  /** Goes to the nearest place that does something that is missing, until nothing is, and then back. */
+  /** Repeatedly walks to the nearest edge that meets an open obligation, then returns to `entry`. */
   #greedy(entry: number): Walk {
     const { targets } = this.#search.graph
     let walk: Walk = []
@@ -50,12 +50,12 @@ export class Loops {
       const debt = this.#debt(entry, walk)
       if (debt !== null) walk = [...walk, ...this.#pathTo(at, (edge) => this.#pays(debt, edge))]
       else if (at === entry) return walk
-      // The way back may pass by something that is then missing.
+      // The path back may enable a strongly fair unit, so the obligations are checked again.
       else walk = [...walk, ...this.#pathTo(at, (edge) => targets[edge] === entry)]
     }
   }
 
-  /** The loop without the rounds in it that can be left out. */
+  /** Removes inner cycles as long as the loop still meets all its obligations. */
   #shortened(entry: number, walk: Walk): Walk {
     const { targets } = this.#search.graph
     if (walk.length > shortenMax) return walk
@@ -93,7 +93,7 @@ export class Loops {
     return false
   }
 
-  /** The shortest path inside the component that ends in an edge that will do. */
+  /** Returns a shortest path within the component whose last edge satisfies `isLast`. */
   #pathTo(start: number, isLast: (edge: number) => boolean): number[] {
     const { graph, components } = this.#search
     const { starts, targets } = graph
@@ -118,7 +118,7 @@ export class Loops {
     return path
   }
 
-  /** The edges by which the search came from its start to a state. */
+  /** Reconstructs the current BFS's path from `start` to `state`. */
   #met(start: number, state: number): number[] {
     const edges: number[] = []
     for (let at = state; at !== start; at = this.#from[at] as number) edges.push(this.#via[at] as number)
@@ -131,5 +131,5 @@ export class Loops {
   }
 }
 
-// Longer loops are looked at by nobody, and shortening takes the square of their length.
+// Longer loops are left as they are: shortening is at least quadratic, and they are too long to read anyway.
 const shortenMax = 200

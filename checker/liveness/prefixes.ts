@@ -1,24 +1,27 @@
-/**
- * Breadth-first search of the state graph beside a monitor of two phases, 0 and 1: the states that an execution can be in
- * while it owes something (phase 1), and shortest paths to them.
- */
 import { invariant } from '../../core/invariant.ts'
 import type { StateGraph } from './graph.ts'
 
-/** The phase after this state, from the phase before it (`beginning` for an initial state), or -1 where the path is of no interest any more. */
+/**
+ * The transition function of a monitor: returns the phase after entering `state`, or -1 to prune the path. For an initial state, `phase` is
+ * `initialPhase`.
+ */
 export type PhaseOf = (phase: number, state: number) => number
 
-/** A path of edges from an initial state. */
+/** A path, as an initial state ID and the action instances taken from it. */
 export interface Prefix {
   readonly initial: number
   readonly instances: readonly number[]
 }
 
+/**
+ * Breadth-first search of the product of the state graph and a two-phase monitor. Finds the states that are reachable with a pending
+ * obligation (phase 1), and shortest paths to them.
+ */
 export class Prefixes {
   readonly #graph: StateGraph
-  /** Per state and phase: the node before it, `root`, or `unseen`. A node is twice the state plus the phase. */
+  /** The parent of each product node, or `root` or `unseen`. A node's index is `2 * state + phase`. */
   readonly #before: Int32Array
-  /** Nodes in the order of their distance. */
+  /** The visited nodes in BFS order. */
   readonly #queue: Int32Array
   #found = 0
 
@@ -39,19 +42,19 @@ export class Prefixes {
     }
   }
 
-  /** Whether a state can be reached in phase 1. */
+  /** Returns whether a state is reachable in phase 1. */
   reaches(state: number): boolean {
     return this.#before[2 * state + 1] !== unseen
   }
 
-  /** 1 for every state that can be reached in phase 1. */
+  /** Returns 1 for each state that is reachable in phase 1. */
   region(): Uint8Array {
     const region = new Uint8Array(this.#graph.size)
     for (let state = 0; state < region.length; state++) if (this.reaches(state)) region[state] = 1
     return region
   }
 
-  /** Those of the states that are nearest, all at the same distance, and at most `most` of them. */
+  /** Returns up to `limit` goal states at the minimum distance, among those reachable in phase 1. */
   nearest(isGoal: (state: number) => boolean, most: number): number[] {
     const nearest: number[] = []
     let farthest = Number.POSITIVE_INFINITY
@@ -66,7 +69,7 @@ export class Prefixes {
     return nearest
   }
 
-  /** The shortest path to a state in phase 1. */
+  /** Returns a shortest path that reaches `state` in phase 1. */
   to(state: number): Prefix {
     const instances: number[] = []
     let node = 2 * state + 1
@@ -99,7 +102,7 @@ export class Prefixes {
   }
 }
 
-/** Before an initial state. */
+/** The monitor's phase before the initial state. */
 export const beginning = -1
 const unseen = -2
 const root = -1

@@ -1,6 +1,6 @@
 /**
- * Looks for lassos among the states that walks have met. What each of these states enables is known in full, and so is every step from
- * one of them to another: a lasso among them is one of the whole graph. That there is none says nothing about the rest.
+ * Searches for lassos among the states visited by random walks. Each state is expanded in full, so its enabled actions are exact and a
+ * lasso in the sample is a real counterexample. Finding none proves nothing.
  */
 import { invariant } from '../../core/invariant.ts'
 import { Space } from '../engine/space.ts'
@@ -11,8 +11,9 @@ import type { How } from '../search/traces.ts'
 import { decideLiveness } from './decide.ts'
 import { lassoTrace } from './lasso-trace.ts'
 
+/** Describes the walks that produced the stored states. */
 export interface Sample {
-  /** The initial states among those that were met. */
+  /** IDs of the visited initial states. */
   readonly initial: ReadonlySet<number>
   readonly depth: number
   readonly how: How
@@ -20,15 +21,15 @@ export interface Sample {
 
 export interface Sampled {
   readonly limit: Limit | null
-  /** One per property that is broken. */
+  /** One trace per violated property. */
   readonly lassos: readonly Trace[]
 }
 
-/** Finds, per liveness property, a fair lasso that breaks it, if there is one among the states that are stored. */
+/** Finds a counterexample for each liveness property that is violated within the stored states. */
 export function* lassosAmong(search: Search, { initial, depth, how }: Sample): Generator<Progress, Sampled, void> {
   const { space: met, limits } = search
   const { size } = met.table
-  // In a space of its own, since expanding a state stores what comes after it.
+  // Copy the states to a separate space, since expanding them also stores their successors.
   const space = new Space(met.machine, limits.reserve)
   limits.reserve(4 * size)
   const parents = new PerState()

@@ -1,4 +1,4 @@
-/** Symmetry annotations on cells, collections and networks, against orbits that are counted by brute force on the interpreter's states. */
+/** Tests symmetry annotations on cells, collections and networks against a brute-force count of the orbits. */
 import { describe, expect, it } from 'vitest'
 import {
   bag,
@@ -23,7 +23,10 @@ type Untyped = any
 
 const permutations = ['012', '021', '102', '120', '201', '210'].map((order) => [...[...order].map(Number), 3])
 
-/** @param permute returns an equal text for equal states, after process `i` has become `to[i]` */
+/**
+ * Counts the orbits of the reachable states by trying every permutation.
+ * @param permute returns a canonical string for the state in which process `i` is renamed to `to[i]`
+ */
 function countOrbits(model: Model, permute: (state: Untyped, to: readonly number[]) => string): number {
   const { record } = simulation(program(model))
   const states = [...referenceExplore(program(model)).states.values()].map(record)
@@ -44,7 +47,7 @@ function oneSlot(slot: Slot<unknown, unknown>, names: Names, then: (s: Untyped, 
   })
 }
 
-describe('the number of orbits is that of a brute-force count', () => {
+describe('the orbit count matches brute force', () => {
   const idsMoved = (list: Untyped, to: readonly number[]): unknown => moved<number | null>(list, to).map((id) => to[id ?? 3])
   it.each<[string, Model, (x: Untyped, to: readonly number[]) => unknown]>([
     ['for a list in a cell', oneSlot(cell([false, false, false]), perId(), (s, i) => (s.x[i] = true)), moved],
@@ -114,7 +117,7 @@ describe('the number of orbits is that of a brute-force count', () => {
   )
 })
 
-it('leaves a network alone if the ids are not its nodes', () => {
+it('does not permute a network whose nodes are not the symmetric IDs', () => {
   const model = defineModel({
     name: 'keys',
     about: '',

@@ -1,32 +1,29 @@
-/**
- * Compares what a part of a model says of a state with what it says of every state that this one becomes when processes are exchanged. It is done once for
- * all states that agree on the slots which the part reads.
- */
 import { Trie, wholeSlots } from '../../memo/trie.ts'
 import { type Exchange, type Exchanges, requireFew } from './transpositions.ts'
 
-/** What a part says of a state, as a text. */
+/** The result of evaluating a part of the model in a state, as a canonical string. */
 export interface ComparedText {
   readonly text: string
-  /** What it should say of the state after an exchange. */
+  /** Returns the result that symmetry requires in the transposed state. */
   after(exchange: Exchange): string
 }
 
+/** A part of the model, such as a property or the steps of one process, whose symmetry is checked as a unit. */
 export abstract class ComparedPart {
-  /** The process that it is about; `null` where it is about all of them. */
+  /** The process that the part belongs to, or `null` if it concerns all of them. */
   readonly process: number | null
-  /** The slots that it has read so far, or would read after exchanges. */
+  /** The slots that the part has read, plus the images of the slots that its counterparts have read. */
   readonly slots: number[] = []
-  /** Of the states that it was asked about, by the values of these slots. */
+  /** Root of the trie of states already evaluated, keyed by `slots`, or 0 if there are none. */
   root = 0
 
   constructor(process: number | null) {
     this.process = process
   }
 
-  /** Adds the slots that the answer depends on to `reads`. */
+  /** Evaluates the part, and appends the slots that the result depends on to `reads`. */
   abstract ask(state: Int32Array, reads: number[]): ComparedText
-  /** The part that says the same after an exchange; often it is this one. */
+  /** Returns this part's counterpart under a transposition, which is often the part itself. */
   abstract after(exchange: Exchange): ComparedPart
 }
 
@@ -36,10 +33,17 @@ interface Asked {
   readonly answer: ComparedText
 }
 
+/**
+ * Verifies that a part of the model is symmetric on the whole orbit of a state. It walks the orbit by adjacent transpositions, which
+ * generate all permutations, and checks that each maps a part's result to its counterpart's result.
+ *
+ * Each part is evaluated once per combination of values in its `slots`. This is sound because those sets are closed under transpositions.
+ * When a part reads a new slot, the affected tries are reset and the comparison restarts.
+ */
 export class ImageComparison {
   readonly #exchanges: Exchanges
   readonly #trie: Trie = new Trie()
-  /** How often a part was asked. */
+  /** The number of recorded evaluations. The tries store each one's sequence number. */
   #count = 0
 
   constructor(exchanges: Exchanges) {
@@ -50,7 +54,7 @@ export class ImageComparison {
     return this.#trie.bytes
   }
 
-  /** The first exchange after which something else is said of a state, or of one that it becomes. */
+  /** Returns a transposition that breaks the symmetry somewhere in the orbit of `state`, or `null` if there is none. */
   difference(part: ComparedPart, state: Int32Array): Exchange | null {
     if (part.root !== 0 && this.#trie.find(part.root, state) >= 0) return null
     let found = this.#compareAll(part, state)
@@ -66,7 +70,7 @@ export class ImageComparison {
       if (one === null) return 'again'
       for (const exchange of this.#exchanges.neighbours) {
         const other = one.part.after(exchange)
-        // Whether it is known can be seen from the slots that it reads.
+        // Transposing only the slots in the read set is enough for the lookup.
         this.#exchanges.applyTo(one.part.slots, exchange, one.state, after)
         const place = other.root === 0 ? -1 : this.#trie.find(other.root, after)
         let asked = place < 0 ? null : all[place - first]
@@ -84,7 +88,7 @@ export class ImageComparison {
     return null
   }
 
-  /** Asks a part about a state and remembers that; `null` where it has read slots that it had not read before. */
+  /** Evaluates a part and records the state. Returns `null` if its read set grew, in which case the comparison must restart. */
   #ask(part: ComparedPart, state: Int32Array): Asked | null {
     const reads: number[] = []
     const answer = part.ask(state, reads)
@@ -94,14 +98,14 @@ export class ImageComparison {
     return { part, state, answer }
   }
 
-  /** Notes slots that a part depends on, and with them all that others depend on after exchanges. Returns whether any is new. */
+  /** Adds slots to a part's read set, and their images to those of its counterparts. Returns whether any was new. */
   #extend(part: ComparedPart, reads: readonly number[]): boolean {
     if (reads.every((slot) => part.slots.includes(slot))) return false
     const found = reads.map((slot) => ({ part, slot }))
     for (const one of found) {
       if (one.part.slots.includes(one.slot)) continue
       one.part.slots.push(one.slot)
-      // What was remembered by fewer slots would be found too easily.
+      // Entries keyed by fewer slots would give false hits.
       one.part.root = 0
       for (const exchange of this.#exchanges.neighbours)
         found.push({ part: one.part.after(exchange), slot: exchange.slots[one.slot] as number })

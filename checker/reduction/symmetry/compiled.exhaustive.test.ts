@@ -1,7 +1,7 @@
 /**
- * Symmetry in the compiled loop, which tries all permutations, against that in JavaScript, which sorts processes: the same results in everything.
+ * Compares symmetry reduction in WebAssembly, which tries all permutations, with that in JavaScript, which sorts processes.
  *
- * FUZZ_SEED=7 EFFORT=50 npx vitest run checker/reduction/symmetry/compiled.exhaustive.test.ts   looks further.
+ * For a longer run: FUZZ_SEED=7 EFFORT=50 npx vitest run checker/reduction/symmetry/compiled.exhaustive.test.ts
  */
 import fc from 'fast-check'
 import omit from 'lodash/omit.js'
@@ -25,7 +25,7 @@ const inJavaScript = { from: Number.POSITIVE_INFINITY }
 const always = { from: 1, statesPerList: 0 }
 const options = { symmetry: true, maxViolations: 3, maxStates: 300 }
 
-/** But for how many values slots have had, among which are images that no state has. */
+/** Omits the counts of slot values, which include permuted images that occur in no state. */
 const same = (result: CheckResult): object => omit(foundIn(result), 'slots', 'growing')
 
 function tuned<T>(setting: Partial<typeof tuning>, run: () => T): T {
@@ -38,7 +38,7 @@ it.each([
   { ...always, roundStates: 3, windowStates: 1 },
   { ...always, roundStates: 256, hasSleepSets: false },
   { ...always, from: 10, roundStates: 7 },
-])('finds the same in random models: $from, $roundStates', (setting) => {
+])('matches JavaScript on random models: from $from states, $roundStates per round', (setting) => {
   const expanded = vi.spyOn(KeptStates.prototype, 'reach')
   fc.assert(
     fc.property(randomSymmetricModel(false), ({ model }) => {
@@ -57,7 +57,7 @@ it.each([
   ['in JavaScript, with states that stay in the journal', { ...inJavaScript, windowStates: 1 }, true],
   ['with states that are there before the loop takes over', { ...always, from: 20, windowStates: 1 }, true],
   ['from a journal that cannot be read again', { ...always, from: 5, windowStates: 2 }, false],
-])('goes on with a search by symmetry to the same end: %s', (_, setting, hasStore) => {
+])('a resumed symmetric search matches an uninterrupted one: %s', (_, setting, hasStore) => {
   fc.assert(
     fc.property(randomSymmetricModel(false), fc.array(fc.integer({ min: 1, max: 100 }), { maxLength: 3 }), ({ model }, ends) => {
       const found = tuned(setting, () => checkInParts(model, options, ends, hasStore))
@@ -67,7 +67,7 @@ it.each([
   )
 })
 
-/** Its states need more and more words, until they have too many for the loop. */
+/** A model whose packed states keep widening until they are too wide for WebAssembly. */
 const clocks = defineModel({
   name: 'clocks',
   about: 'Processes that pass a token, and note when they had it last',
@@ -87,7 +87,7 @@ const clocks = defineModel({
   properties: (on) => ({ late: on.sometimes('it is late', (s) => s.time === 300) }),
 })
 
-it('hands the orbits back where states outgrow the loop', () => {
+it('moves the orbits back to JavaScript when the states become too wide for WebAssembly', () => {
   const handedBack = vi.spyOn(KeptStates.prototype, 'plain')
   const found = tuned(always, () => check(clocks, { symmetry: true }))
   expect(handedBack).toHaveBeenCalledOnce()
@@ -95,14 +95,14 @@ it('hands the orbits back where states outgrow the loop', () => {
   expect(same(found)).toEqual(same(tuned(inJavaScript, () => check(clocks, { symmetry: true }))))
 })
 
-it('leaves them in the journal meanwhile', () => {
+it('keeps the orbits in the journal after the states become too wide for WebAssembly', () => {
   const flushed = vi.spyOn(KeptFormTable.prototype, 'flush')
   const found = tuned({ ...always, windowStates: 1 }, () => checkInParts(clocks, { symmetry: true }, [], true))
   expect(flushed).toHaveBeenCalled()
   expect(same(found)).toEqual(same(tuned(inJavaScript, () => check(clocks, { symmetry: true }))))
 })
 
-it.each(['action take', 'boundary'])('finds out late that %s names a process', (what) => {
+it.each(['action take', 'boundary'])('detects that %s is asymmetric when that shows only after WebAssembly has taken over', (what) => {
   const model = defineModel({
     name: 'late',
     about: 'Time passes until one of two processes takes a token',

@@ -1,18 +1,18 @@
-/** What becomes of values by every permutation of the processes. Where there are few of these, the compiled loop tries them all on each state. */
 import type { SlotValues } from '../../engine/slot-values.ts'
 import { type Exchange, type Exchanges, tuning } from './transpositions.ts'
 
-/** A value, and the slot that has it. */
+/** A slot and the ID of its value. */
 export type PlacedValue = readonly [slot: number, value: number]
 
+/** Computes the images of slot values under every permutation of the processes, for the WebAssembly search, which tries them all. */
 export class Images {
-  /** How many permutations there are. */
+  /** The number of permutations. */
   readonly count: number
   readonly #exchanges: Exchanges
   readonly #values: SlotValues
-  /** For each process, its exchanges with those behind it. A permutation is made of at most one of each. */
+  /** For each process, its transpositions with later processes. Each permutation is a product of at most one from each list. */
   readonly #choices: readonly (readonly Exchange[])[]
-  /** By family, one of its slots, and of how many of its values all images have numbers. */
+  /** For each family, one of its slots and the number of its values whose images have been interned. */
   readonly #numbered: readonly { readonly slot: number; count: number }[]
 
   private constructor(exchanges: Exchanges, values: SlotValues, count: number) {
@@ -23,13 +23,13 @@ export class Images {
     this.#numbered = values.families.map((_, family) => ({ slot: values.familyOf.indexOf(family), count: 0 }))
   }
 
-  /** `null` where there are too many permutations. */
+  /** Returns `null` if there are more than `tuning.imagesMax` permutations. */
   static of(exchanges: Exchanges, values: SlotValues): Images | null {
     const count = exchanges.symmetry.ids.flatMap((ids) => [...ids.keys()]).reduce((product, at) => product * (at + 1), 1)
     return count <= tuning.imagesMax ? new Images(exchanges, values, count) : null
   }
 
-  /** What a value of a slot becomes by each permutation, in an order that is the same for all. The first is the value itself. */
+  /** Returns the image of a slot's value under each permutation. The order is the same for all values, and starts with the identity. */
   of(slot: number, value: number): readonly PlacedValue[] {
     let images: readonly PlacedValue[] = [[slot, value]]
     for (const choice of this.#choices)
@@ -37,7 +37,7 @@ export class Images {
     return images
   }
 
-  /** Distinct values per family, with all images of those that there are so far: a layout with room for these can pack the images of any state. */
+  /** Interns all images of the current values and returns the size of each family. A layout for these sizes can pack any state's images. */
   sizes(): readonly number[] {
     for (let isGrowing = true; isGrowing; ) {
       isGrowing = false

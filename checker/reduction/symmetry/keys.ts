@@ -1,23 +1,24 @@
-/**
- * What a state says of each process, as a number that does not depend on how processes are numbered: where an exchange gives a process another number, the
- * key goes with it. Processes with different keys cannot take each other's place, so that few permutations are left to be tried.
- */
 import type { SlotValues } from '../../engine/slot-values.ts'
 import { transpose } from '../../language/symmetry.ts'
 import { Becomes, type Exchanges } from './transpositions.ts'
 
-/** Values with more forms than this tell nothing: to find them all would take longer than to try permutations. */
+/** A value with a larger orbit is treated as uninformative, since enumerating it would cost more than trying the permutations. */
 const formsMax = 1000
+/** The class of an uninformative value. */
 const nothing = 1
 
 interface Process {
   readonly id: number
-  /** Its own slots, and those that stay in place however its list is ordered. */
+  /** The slots that belong to this process, and those that no permutation of its list moves. */
   readonly slots: readonly number[]
-  /** By slot, what its values say of it. */
+  /** For each slot, the class of each value relative to this process. */
   readonly says: readonly Becomes[]
 }
 
+/**
+ * Computes a key for each process in a state that is invariant under renaming: permuting the processes permutes their keys in the same way.
+ * Canonicalization can therefore sort processes by key, and only needs to try the permutations among equal keys.
+ */
 export class Keys {
   readonly #exchanges: Exchanges
   readonly #values: SlotValues
@@ -34,7 +35,7 @@ export class Keys {
         const common = slots.filter((slot) => ids.slice(1).every((id, i) => !moves(ids[i] as number, id, slot)))
         return ids.map((id): [number, Process] => {
           const others = ids.filter((other) => other !== id)
-          // Of two processes alone, either may be the one whose slot it is.
+          // With only two processes, their transposition moves the slots of both, so ownership cannot be inferred.
           const own = others.length < 2 ? [] : slots.filter((slot) => others.every((other) => moves(id, other, slot)))
           return [id, { id, slots: [...own, ...common], says: Becomes.bySlot(values) }]
         })
@@ -50,13 +51,13 @@ export class Keys {
       const slot = slots[i] as number
       const value = state[slot] as number
       const said = (says[slot] as Becomes).get(value)
-      // Slots of one kind count in any order.
+      // Summing makes the key independent of the order of the slots.
       key = (key + Math.imul(said < 0 ? this.#classify(process, slot, value) : said, 0x9e3779b1)) | 0
     }
     return key
   }
 
-  /** Gives one number to what a value says of a process and everything that this becomes when processes are exchanged. */
+  /** Assigns one class to a (process, family, value) triple and all its images under permutations, and returns it. */
   #classify({ id, says }: Process, slot: number, value: number): number {
     const { familyOf } = this.#values
     const family = familyOf[slot] as number

@@ -1,7 +1,3 @@
-/**
- * The steps of an action, in parts that read little: those of one process, and those that take one element from a collection. After an exchange, another
- * process must have the same steps. Where the numbers in `each` are no processes, this fails, and the action counts as a whole.
- */
 import type { Source } from '../../engine/action-table.ts'
 import type { Machine } from '../../engine/machine.ts'
 import { transpose } from '../../language/symmetry.ts'
@@ -14,27 +10,36 @@ interface Member {
   readonly source: Source | null
 }
 
-/** What one step does. */
+/** The effect of one step. */
 interface Change {
   readonly writes: ReadonlyMap<number, number>
-  /** Operations on collections, which do not depend on what else is there. */
+  /** Operations on collections, left unapplied so that the result does not depend on the collections' other elements. */
   readonly operations: readonly { readonly slot: number; readonly name: string; readonly argument: number }[]
-  /** Properties of steps that it violates. */
+  /** The sorted, comma-separated names of the step properties that it violates. */
   readonly violated: string
 }
 
+/** The collection element that a step takes as its argument. */
 type Taken = { readonly slot: number; readonly element: number }
 
+/**
+ * Checks that an action is symmetric. Its steps are divided into parts with small read sets: one per process, and one per element taken
+ * from a collection. A transposition must map each part's steps to its counterpart's. If that fails, as when the `each` arguments are not
+ * process IDs, the action is compared as a whole instead.
+ */
 export class SymmetricSteps {
   readonly #machine: Machine
   readonly #exchanges: Exchanges
   readonly #members: readonly Member[]
-  /** By what they are about. */
+  /** The parts, keyed by process and taken element. */
   readonly #parts: Map<string, StepsPart> = new Map()
   #fixed: readonly StepsPart[] = []
   #taking: readonly { readonly member: Member; readonly source: Source; readonly byValue: StepsPart[][] }[] = []
 
-  /** Any state will do. */
+  /**
+   * @param index the action's index in the program
+   * @param state any state
+   */
   constructor(machine: Machine, exchanges: Exchanges, index: number, state: Int32Array) {
     this.#machine = machine
     this.#exchanges = exchanges
@@ -45,23 +50,23 @@ export class SymmetricSteps {
       .map((member, i) => ({ member, process: action.process(action.each[i]), source: actions.sourceOf(member, state) }))
     this.#fixed = [...new Set(this.#members.flatMap(({ process, source }) => (source === null ? [this.partOf(process, null)] : [])))]
     this.#taking = this.#members.flatMap((member) => (member.source === null ? [] : [{ member, source: member.source, byValue: [] }]))
-    // Properties of steps as such are about everything that a step changes.
+    // Action properties depend on everything that a step changes, so they require comparing the whole action.
     if (successors.entries.wholeSteps.areAsked || !this.#hasMemberForEach()) this.#countWhole()
   }
 
-  /** The parts that every state has: those of processes, or the action as a whole. */
+  /** The parts that exist in every state: one per process, or one for the whole action. */
   get fixed(): readonly ComparedPart[] {
     return this.#fixed
   }
 
-  /** The first exchange after which there are other steps in a state, or in one that it becomes. */
+  /** Returns a transposition under which the action is asymmetric somewhere in the orbit of `state`, or `null`. */
   difference(comparison: ImageComparison, state: Int32Array): Exchange | null {
     if (this.#fixed.every((part) => comparison.difference(part, state) === null) && this.areTakenAlike(comparison, state)) return null
     this.#countWhole()
     return comparison.difference(this.#fixed[0] as ComparedPart, state)
   }
 
-  /** Whether after every exchange, the elements of collections are taken alike. */
+  /** Returns whether the parts for the collection elements present in `state` are all symmetric. */
   areTakenAlike(comparison: ImageComparison, state: Int32Array): boolean {
     for (const { member, source, byValue } of this.#taking) {
       const value = state[source.slot] as number
@@ -114,7 +119,7 @@ export class SymmetricSteps {
     return { text: this.#textOf(changes, null), after: (exchange) => this.#textOf(changes, exchange) }
   }
 
-  /** Whether every process that may be exchanged with one that has steps has them, too, and takes what they take from the same collections. */
+  /** Returns whether every transposition maps each member to another member, with the corresponding process and source. */
   #hasMemberForEach(): boolean {
     const keyOf = (process: number | null, slot: number | null, query = ''): string => `${process} ${slot} ${query}`
     const all = new Set(this.#members.map(({ process, source }) => keyOf(process, source?.slot ?? null, source?.query)))
@@ -152,12 +157,12 @@ export class SymmetricSteps {
     const { steps, wholeSteps } = successors.entries
     const changes = [...after]
     const whole = isWhole && wholeSteps.areAsked && changes.length > 0 ? wholeSteps.judge(state, changes, reads) : []
-    // Of the slots that it changes, it reads all.
+    // The probes can be dropped, because every changed slot is already in `reads`.
     const failed = steps.failures[steps.judge(changes, state, whole, [])] ?? []
     return { writes: after, operations: blind, violated: [...new Set(failed.map(({ property }) => property))].sort().join() }
   }
 
-  /** Equal for equal sets of changes, in whatever order they and their parts come. */
+  /** Serializes a set of changes canonically, after applying `transposition` if there is one. */
   #textOf(changes: readonly Change[], exchange: Exchange | null): string {
     const texts = changes.map(({ writes, operations, violated }) => {
       const written = [...writes].map(([slot, value]) =>
@@ -175,7 +180,7 @@ export class SymmetricSteps {
     return [...new Set(texts)].sort().join(';')
   }
 
-  /** Elements that are added one after the other can be added in any order, except to a queue. */
+  /** Serializes the operations on one slot. Each run of the same operation is sorted, unless the collection is ordered. */
   #inAnyOrder(slot: number, done: readonly { readonly name: string; readonly argument: number }[]): string {
     const texts = done.map(({ name, argument }) => `${name} ${argument}`)
     if (this.#exchanges.symmetry.collection(slot) === 'ordered') return texts.join('+')
@@ -197,7 +202,7 @@ type Pairs = readonly (readonly [slot: number, id: number])[]
 class StepsPart extends ComparedPart {
   readonly #steps: SymmetricSteps
   readonly taken: Taken | null
-  /** Whether it has all steps of the action. */
+  /** Whether the part covers all steps of the action. */
   readonly isWhole: boolean
 
   constructor(steps: SymmetricSteps, process: number | null, taken: Taken | null, isWhole: boolean) {

@@ -1,7 +1,3 @@
-/**
- * Finds out whether a model has the symmetry that it declares: every state that an explored one becomes when processes are exchanged must be judged alike,
- * and its steps must be the same ones with the processes exchanged. Then one state can stand for all of them.
- */
 import { groupBy } from '../../../core/collections.ts'
 import { badModel } from '../../../core/errors.ts'
 import type { Machine } from '../../engine/machine.ts'
@@ -11,13 +7,23 @@ import { ComparedPart, type ComparedText, ImageComparison } from './comparison.t
 import { SymmetricSteps } from './steps.ts'
 import { type Exchange, type Exchanges, tuning } from './transpositions.ts'
 
+/**
+ * Verifies a model's declared symmetry during the search. For every explored state s and permutation p:
+ * - each state property, `done` and the boundary have the same value in s and p(s);
+ * - the steps from p(s) are the images under p of the steps from s.
+ *
+ * Given symmetric initial states, it follows by induction that exploring one state per orbit misses nothing.
+ *
+ * Parts of the model are first checked one by one. After `tuning.statesAlone` states, those with the same read set are merged to save
+ * lookups. If a merged check fails, the parts are checked one by one again, to name the asymmetric one.
+ */
 export class SymmetryCheck {
   readonly #machine: Machine
   readonly #exchanges: Exchanges
   readonly #comparison: ImageComparison
   readonly #claims: readonly Claim[]
   #steps: readonly SymmetricSteps[] | null = null
-  /** The parts that are asked in every state, those together that read the same slots; empty while each is asked alone. */
+  /** The merged parts, or an empty array while parts are checked one by one. */
   #together: readonly ComparedPart[] = []
   #alone = 0
 
@@ -42,7 +48,10 @@ export class SymmetryCheck {
     return this.#comparison.bytes
   }
 
-  /** @throws UserError `bad-model`, naming what is not symmetric */
+  /**
+   * Verifies the symmetry on the orbit of an explored state.
+   * @throws UserError `bad-model`, naming the asymmetric property or action
+   */
   check(state: Int32Array): void {
     const comparison = this.#comparison
     this.#steps ??= this.#machine.program.actions.map((_, action) => new SymmetricSteps(this.#machine, this.#exchanges, action, state))
@@ -65,7 +74,7 @@ export class SymmetryCheck {
     )
   }
 
-  /** The same for a state that the boundary cuts off: others may be inside. */
+  /** Verifies that the whole orbit of a pruned state is outside the boundary. */
   checkCut(state: Int32Array): void {
     const boundary = this.#claims.find(({ name }) => name === 'boundary')
     if (boundary !== undefined) this.#require(boundary.name, this.#comparison.difference(boundary, state))
@@ -79,7 +88,7 @@ export class SymmetryCheck {
   }
 }
 
-/** Something that is true or false of a state, and stays so after exchanges. */
+/** A state predicate that must be invariant under permutations. */
 class Claim extends ComparedPart {
   readonly name: string
   readonly #asked: MemoizedFunction<boolean>
@@ -87,7 +96,7 @@ class Claim extends ComparedPart {
   constructor({ memo, program }: Machine, name: string, test: () => boolean) {
     super(null)
     this.name = name
-    // Where nothing was remembered, it would not be known what was read.
+    // Never stop memoizing, because the read set is only tracked while memoization is on.
     const always = new MemoPolicy(true, Number.POSITIVE_INFINITY)
     const counted = (): boolean => {
       memo.runs++
@@ -98,7 +107,7 @@ class Claim extends ComparedPart {
 
   ask(state: Int32Array, reads: number[]): ComparedText {
     const text = String(this.#asked.ask(state))
-    // Those that it has read in any state, which are never too few.
+    // Report every slot read in any state so far, which is a safe superset.
     for (const slot of this.#asked.slots) reads.push(slot)
     return { text, after: () => text }
   }
@@ -108,10 +117,10 @@ class Claim extends ComparedPart {
   }
 }
 
-/** Several parts as one. */
+/** Several parts that are evaluated as one. */
 class Together extends ComparedPart {
   readonly #parts: readonly ComparedPart[]
-  /** All there are. */
+  /** All merged parts created so far, so that equal ones are shared. */
   readonly #family: Together[]
   readonly #after: Map<Exchange, Together> = new Map()
 

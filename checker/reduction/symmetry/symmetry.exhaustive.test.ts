@@ -1,4 +1,4 @@
-/** One state for all that are alike, held against the reference explorer, which sees every state and knows nothing of symmetry. */
+/** Compares symmetry reduction with the reference explorer, which visits every state. */
 import fc from 'fast-check'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { isUserError } from '../../../core/errors.ts'
@@ -16,22 +16,22 @@ import { tuning } from './transpositions.ts'
 const seed = Number(process.env['FUZZ_SEED'] ?? 1)
 const statesMax = 200
 
-// Small models, too, are to have their parts compared together.
+// Merge the compared parts even in small models.
 setForFile(tuning, { statesAlone: 3 })
 
 describe.each([
   ['in JavaScript', {}],
   ['in the compiled loop', { from: 1, statesPerList: 0 }],
-])('a search %s that explores one state for all that are alike', (_, setting) => {
+])('symmetry reduction %s', (_, setting) => {
   beforeEach(() => setForTest(loop, setting))
 
-  it('finds the orbits that brute force finds, and judges as the reference explorer does', () => {
+  it('finds the brute-force orbits and the verdicts of the reference explorer', () => {
     everyModel(false, (drawn, reference) =>
       expectRight(drawn, reference, check(drawn.model, { symmetry: true, maxViolations: Number.POSITIVE_INFINITY })),
     )
   })
 
-  it('refuses a model that names a process, or is right about it', () => {
+  it('either rejects a model that singles out a process, or gives the correct result', () => {
     const seen = { refused: 0, right: 0 }
     everyModel(true, (drawn, reference) => {
       const result = attempt(drawn)
@@ -56,7 +56,7 @@ function everyModel(slips: boolean, test: (drawn: RandomSymmetricModel, referenc
   )
 }
 
-/** `null` where the model was refused as not symmetric. */
+/** Returns `null` if the model is rejected as asymmetric. */
 function attempt({ model }: RandomSymmetricModel): CheckResult | null {
   try {
     return check(model, { symmetry: true, maxViolations: Number.POSITIVE_INFINITY })

@@ -1,4 +1,4 @@
-/** Symmetry as a model declares it: what it saves, and what is refused where it is not there. */
+/** Tests the reduction from a declared symmetry, and the rejection of asymmetric models. */
 import { describe, expect, it } from 'vitest'
 import { isUserError } from '../../../core/errors.ts'
 import { check } from '../../check.ts'
@@ -16,7 +16,7 @@ import { tuning } from './transpositions.ts'
 interface Changes {
   readonly ids?: unknown
   readonly names?: Readonly<Record<string, Names>>
-  /** Who may take the lock. */
+  /** Whether a client may take the lock. */
   readonly mayTake?: (id: Id) => boolean
   readonly starts?: (id: Id) => number
   readonly first?: (holder: Id | null, waits: readonly number[]) => boolean
@@ -24,7 +24,7 @@ interface Changes {
   readonly done?: (waits: readonly number[]) => boolean
 }
 
-/** Four clients get a lock in turn; each asks once, and who has had it is noted. */
+/** A lock with four clients, each of which requests it once. The model records the order in which they were served. */
 function lock(changes: Changes = {}): Model {
   const { ids: given = ids(4), names = {}, mayTake = () => true, starts = () => 0 } = changes
   const { first = () => true, inside = () => true, done = () => true } = changes
@@ -85,7 +85,7 @@ function refusal(run: () => unknown): string {
 }
 
 describe('symmetry', () => {
-  it('is not denied where a limit leaves some initial states out', () => {
+  it('is not rejected when a limit excludes some initial states', () => {
     const coins = defineModel({
       name: 'coins',
       about: '',
@@ -97,16 +97,16 @@ describe('symmetry', () => {
     expect(symmetric(coins, { maxStates: 1 })).toMatchObject({ verdict: 'inconclusive', limit: 'states' })
   })
 
-  it('leaves one state of each orbit to be explored, and tells how many there are', () => {
+  it('explores one state per orbit, and reports the orbit and state counts', () => {
     const [whole, reduced] = [check(lock()), symmetric(lock())]
     expect(whole.symmetry).toBeNull()
     expect(reduced.symmetry).toEqual({ orbits: reduced.distinct, states: whole.distinct })
-    // Of 0 to 4 clients that have asked, some were served, and the last one still has the lock, or not.
+    // With k requests there are 2k + 1 orbits: nobody is served, or 1 to k are and the last one holds or has released the lock.
     expect(reduced.distinct).toBe(1 + 3 + 5 + 7 + 9)
     expect([reduced.verdict, reduced.depth]).toEqual([whole.verdict, whole.depth])
   })
 
-  it('finds counterexamples that are as short as ever, and paths of the model', () => {
+  it('finds shortest counterexamples that replay in the unreduced model', () => {
     const model = lock({ first: (holder, waits) => holder === null || waits.filter((one) => one === 1).length < 3 })
     const [whole, reduced] = [check(model), symmetric(model)]
     expect(reduced.properties['first']).toMatchObject({ verdict: 'violated', depth: whole.properties['first']?.depth })
@@ -114,7 +114,7 @@ describe('symmetry', () => {
     expect(trace && replay(program(model), trace).findings).toHaveLength(1)
   })
 
-  it('lets processes be exchanged with those of their own list only', () => {
+  it('permutes processes only within their own list of IDs', () => {
     const model = lock({ ids: [ids(2), ids(2, 2)], mayTake: (id) => id > 1 })
     expect(symmetric(model).symmetry?.states).toBe(check(model).distinct)
   })
@@ -133,7 +133,7 @@ describe('symmetry', () => {
     ['what nobody can read', `holder is "idd"; say 'id', 'ids', perId(...) or { field: ... }`, { names: { holder: 'idd' as 'id' } }],
     ['a process that is there twice', 'ids has 1; each process must be there once', { ids: [0, 1, 1] }],
     ['ids that are no list', 'ids is a number; it must be a list', { ids: 4 }],
-  ])('is refused where it is not that of %s', (_, message, changes) => {
+  ])('is rejected because of %s', (_, message, changes) => {
     const told = refusal(() => symmetric(lock(changes)))
     expect(told).toContain(message)
     expect(told).toMatch(/^symmetry[^\n]*$/)
@@ -143,14 +143,14 @@ describe('symmetry', () => {
     ['an action that only some processes have', 'action go', 2],
     ['a property that looks further in some states', 'property good', 0],
     ['a boundary that cuts one of them off', 'boundary', 3],
-  ])('is refused for %s, though the explored states do not show it', (_, named, going) => {
+  ])('is rejected for %s, even though the explored representatives do not show it', (_, named, going) => {
     const model = defineModel({
       name: 'hidden',
       about: '',
       state: () => ({ at: cells(3, 0), isLate: cell(false as boolean) }),
       symmetry: () => ({ ids: ids(3), in: { at: perId() } }),
       actions: (on) => ({
-        // The last process is found first, and its state stands for those of the others.
+        // The last process moves first, so its state becomes the orbit's representative.
         begin: on.action({
           each: ids(3).reverse(),
           when: (s) => s.at.every((at) => at === 0),
@@ -178,7 +178,7 @@ describe('symmetry', () => {
     expect(refusal(() => symmetric(model))).toContain(`${named} is not the same after`)
   })
 
-  it('is refused where exchanging twice changes something', () => {
+  it('is rejected when applying a transposition twice changes a value', () => {
     const model = defineModel({
       name: 'order',
       about: '',
@@ -190,12 +190,12 @@ describe('symmetry', () => {
     expect(refusal(() => symmetric(model))).toContain('order can be [2,0,1], which is not the same after 0 and 1 were exchanged twice')
   })
 
-  it('is refused where one state stands for too many to be compared', () => {
+  it('is rejected when an orbit is too large to verify', () => {
     setForTest(tuning, { othersMax: 10 })
     expect(refusal(() => symmetric(lock()))).toMatch(/^symmetry: processes can be exchanged in more than 10 ways[^\n]*$/)
   })
 
-  it('is refused with what it cannot be combined with', () => {
+  it('is rejected with liveness properties, with strategies other than bfs, and when undeclared', () => {
     const live = defineModel({
       name: 'live',
       about: '',

@@ -1,4 +1,3 @@
-/** What becomes of states when two processes are exchanged. Of each value it is worked out once. */
 import { sortBy } from '../../../core/collections.ts'
 import { badModel, badOption } from '../../../core/errors.ts'
 import { extended } from '../../../core/growing-array.ts'
@@ -6,28 +5,29 @@ import { canonicalKey, type Json } from '../../../core/json.ts'
 import type { SlotValues } from '../../engine/slot-values.ts'
 import { type Symmetry, transpose } from '../../language/symmetry.ts'
 
+/** A swap of two processes, with its cached effect on slots and values. */
 export interface Exchange {
   readonly one: number
   readonly other: number
-  /** Where the value of each slot goes. */
+  /** The slot to which each slot's value moves. */
   readonly slots: Int32Array
-  /** By slot, what becomes of its values, and of the elements of its collections. */
+  /** For each slot, the images of its value IDs. `elements` does the same for the argument IDs of collection elements. */
   readonly values: readonly Becomes[]
   readonly elements: readonly Becomes[]
 }
 
-/** Numbers and what becomes of them. */
+/** A growable map from small non-negative integers to non-negative integers. */
 export class Becomes {
-  /** Plus 1. */
+  /** Holds each value plus 1, so that 0 means absent. */
   #table: Int32Array = new Int32Array(16)
 
-  /** One for each slot; those of a family have the same. */
+  /** Creates one map per family, and returns them indexed by slot. */
   static bySlot({ families, familyOf }: SlotValues): readonly Becomes[] {
     const all = families.map(() => new Becomes())
     return familyOf.map((family) => all[family] as Becomes)
   }
 
-  /** -1 where it is not known. */
+  /** Returns -1 if the ID is absent. */
   get(number: number): number {
     const table = this.#table
     return number < table.length ? (table[number] as number) - 1 : -1
@@ -39,9 +39,10 @@ export class Becomes {
   }
 }
 
+/** Applies transpositions of processes to states, caching the image of each value. */
 export class Exchanges {
   readonly symmetry: Symmetry
-  /** Of neighbours in the lists of processes: all others are made up of these. */
+  /** The transpositions of adjacent processes in each list. They generate all permutations. */
   readonly neighbours: readonly Exchange[]
   readonly #values: SlotValues
   readonly #known: Map<string, Exchange> = new Map()
@@ -62,19 +63,19 @@ export class Exchanges {
     return made
   }
 
-  /** Writes what becomes of a state. */
+  /** Writes the image of `state` to `into`. */
   apply(exchange: Exchange, state: Int32Array, into: Int32Array): void {
     const { slots } = exchange
     for (let slot = 0; slot < state.length; slot++) into[slots[slot] as number] = this.valueOf(exchange, slot, state[slot] as number)
   }
 
-  /** The same for some slots alone: writes the values that they lose to others. */
+  /** Writes the images of only the given slots to `into`. */
   applyTo(some: readonly number[], exchange: Exchange, state: Int32Array, into: Int32Array): void {
     const { slots } = exchange
     for (const slot of some) into[slots[slot] as number] = this.valueOf(exchange, slot, state[slot] as number)
   }
 
-  /** Whether a state stays as it is. */
+  /** Returns whether a transposition maps a state to itself. */
   keeps(exchange: Exchange, state: Int32Array): boolean {
     const { slots } = exchange
     for (let slot = 0; slot < state.length; slot++)
@@ -82,13 +83,13 @@ export class Exchanges {
     return true
   }
 
-  /** What becomes of the value of a slot. */
+  /** Returns the ID of the image of a slot's value. */
   valueOf(exchange: Exchange, slot: number, value: number): number {
     const known = (exchange.values[slot] as Becomes).get(value)
     return known >= 0 ? known : this.#findValue(exchange, slot, value)
   }
 
-  /** What becomes of an element of a collection, by the number that it has as an argument. */
+  /** Returns the argument ID of the image of a collection element. */
   elementOf(exchange: Exchange, slot: number, argument: number): number {
     const elements = exchange.elements[slot] as Becomes
     const known = elements.get(argument)
@@ -99,7 +100,7 @@ export class Exchanges {
     return after
   }
 
-  /** Both processes, as messages name them. */
+  /** Formats the two processes for an error message. */
   namesOf({ one, other }: Exchange): string {
     return `${this.symmetry.nameOf(one)} and ${this.symmetry.nameOf(other)}`
   }
@@ -119,7 +120,7 @@ export class Exchanges {
   }
 
   #rename(exchange: Exchange, slot: number, value: number): number {
-    // Whoever keeps states must make room for what is new.
+    // The image may be a new value, for which the state layout needs room.
     this.#values.fresh = true
     const before = this.#values.valueOf(slot, value)
     const order = this.symmetry.collection(slot)
@@ -136,17 +137,17 @@ export class Exchanges {
   }
 }
 
-/** Tests set these lower. */
+/** Limits of symmetry reduction. Tests lower them. */
 export const tuning: { othersMax: number; statesAlone: number; imagesMax: number } = {
-  /** A state may become so many others: looking at them takes seconds, in which nobody can interrupt the search. */
+  /** The maximum number of images examined for one state. This many take seconds, during which the search cannot be interrupted. */
   othersMax: 100_000,
-  /** After so many states, it is known well enough what parts of a model read. */
+  /** The number of states after which read sets are considered stable, and parts with equal ones are merged. */
   statesAlone: 200,
-  /** The compiled loop tries every permutation on every state, so it is used for no more than these. */
+  /** The maximum number of permutations for the WebAssembly search, which tries each one on every state. */
   imagesMax: 144,
 }
 
-/** @throws UserError `bad-option` where one state becomes more others than can be looked at */
+/** @throws UserError `bad-option` if `imageCount` exceeds `tuning.othersMax` */
 export function requireFew(others: number): void {
   if (others <= tuning.othersMax) return
   throw badOption(
