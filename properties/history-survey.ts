@@ -1,6 +1,6 @@
 /**
- * Collects, in one pass over a history, the facts that decide how it is interpreted and that its warnings report. It works on events
- * and uses bounded memory, so held and streamed histories are treated alike.
+ * Collects, in one pass over a history, the facts that decide how it is interpreted and that its warnings report. It works on events and
+ * uses bounded memory, so it serves both in-memory and streamed histories.
  */
 import { plural } from '../core/text/quantities.ts'
 import { isList, type Value } from '../core/value.ts'
@@ -17,6 +17,7 @@ interface CallCount {
   succeeded: number
 }
 
+/** The specification and initial value with which to check a history. */
 export interface StartingPoint {
   readonly spec: Spec
   readonly initial: Value | undefined

@@ -1,48 +1,49 @@
 /**
- * A history as data: what the clients of a system saw, in the shape that Jepsen records. Each operation is invoked by a
- * process and completes at most once; one that ends in `info` may have happened, may happen later, or never.
+ * Histories in Jepsen's format: the invocations and completions that the clients of a system observed. Each operation is invoked by a
+ * process and completes at most once. An operation that ends in `info` may take effect at any time after its invocation, or never.
  */
 import { HistoryError } from '../core/history-error.ts'
 import { showValue, type Value } from '../core/value.ts'
 import { classifyField, isFailure } from './outcome-fields.ts'
 
-/** The end of an operation: it happened, it did not, or nobody knows. */
+/** The outcome of an operation: `ok` if it took effect, `fail` if it did not, `info` if that is indeterminate. */
 export type Completion = 'ok' | 'fail' | 'info'
 
+/** The invocation or the completion of an operation. */
 export interface HistoryEvent<V = unknown> {
   /** Position in the history, from 0. */
   readonly index: number
   /** The client. A process whose operation ended in `info` invokes nothing more. */
   readonly process: number | string
   readonly type: 'invoke' | Completion
-  /** What was done, such as `read`, `write` or `cas`. */
+  /** The name of the operation, such as `read`, `write` or `cas`. */
   readonly f: string
-  /** The argument, or the result once it is known. */
+  /** The argument in an invocation; the result in a completion. */
   readonly value: V
-  /** The object that it is about, in histories of several independent ones. */
+  /** Identifies the object, if the history covers several independent objects. */
   readonly key?: Value
   /** Nanoseconds since the start of the run. */
   readonly time?: number
   /**
-   * Whether a completion reports what the client observed of the object; if absent, the reading of the history decides. With `ok`, true
-   * means that the value is a real result even if it is null or equals the argument. With `fail`, false means that the request never
-   * reached the object.
+   * Whether a completion reports the client's observation of the object. If absent, the history's `Reading` decides. With `ok`, true means
+   * that the value is a real result even if it is null or equals the argument. With `fail`, false means that the request never reached the
+   * object.
    */
   readonly observed?: boolean
 }
 
 export type History<V = unknown> = readonly HistoryEvent<V>[]
 
-/** An invocation with its completion; `null` while it is open, and forever after a crash. */
+/** An invocation and its completion, which is `null` if the history contains none. */
 export interface HistoryOperation<V = unknown> {
   readonly invocation: HistoryEvent<V>
   readonly completion: HistoryEvent<V> | null
 }
 
 /**
- * Pairs invocations with their completions, in the order of invocation. A process has at most one open operation.
- * @throws HistoryError `history-events` for a completion without an invocation or after another, and for an invocation while
- * another is open, and for indexes that do not rise; names the event's index
+ * Pairs invocations with their completions, in invocation order. A process has at most one pending operation.
+ * @throws HistoryError `history-events`, with the event's index, if a completion has no pending invocation, a process invokes while its
+ * previous operation is pending, or the indexes do not increase
  */
 export function operations<V>(history: History<V>): HistoryOperation<V>[] {
   const found: { invocation: HistoryEvent<V>; completion: HistoryEvent<V> | null }[] = []
@@ -71,8 +72,9 @@ export function operations<V>(history: History<V>): HistoryOperation<V>[] {
 }
 
 /**
- * Events that a program has made itself are read as strictly as those of files.
- * @throws HistoryError `history-events` for an unknown type, a result under another name, and an `ok` with a field that reports a failure
+ * Validates an event that was built in code as strictly as one read from a file.
+ * @throws HistoryError `history-events` if the type is unknown, the result is in a field other than `value`, or an `ok` event has a field
+ * that reports a failure
  */
 export function requireEvent(event: HistoryEvent): void {
   const { type, value } = event

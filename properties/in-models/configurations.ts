@@ -1,14 +1,17 @@
 /**
- * The ways in which the operations so far can have taken effect, while nobody knows yet what those that are open will return. A
- * configuration is a state of the specification, the open operations that have taken effect to reach it, each with what it must
- * then return, and the crashed ones that have not taken effect and still may.
+ * Tracks the possible linearizations of a history online, before the results of its pending operations are known. A configuration consists
+ * of a specification state, the pending operations that are already linearized (each with a constraint on its result), and the crashed
+ * operations that may still take effect.
  *
- * As in just-in-time linearization (Lowe, Testing for linearizability, Concurrency and Computation 2017), operations take effect
- * only when another cannot return otherwise. A configuration is left out where another can become it, or one that leaves open
- * more crashed operations: what remains is the same for all pasts with the same future, because becoming is a partial order.
+ * As in just-in-time linearization (Lowe, Testing for linearizability, Concurrency and Computation 2017), an operation is linearized only
+ * when a return requires it. A configuration is dropped if it is reachable from another one, or if an otherwise equal one has more crashed
+ * operations left. Reachability is a partial order, so the remaining set is canonical: histories with the same possible futures yield the
+ * same set, and the model checker merges their states.
  *
- * Where what an operation does depends on what it returns, as with a lock that hands out tokens, the state after it is not known
- * before it returns: what takes effect from then on is kept as steps.
+ * If an operation's effect depends on its result, as with a lock that issues tokens, the next state is unknown until it returns. That
+ * operation and all that are linearized after it are deferred in `steps`.
+ *
+ * Configurations are part of model states and are stored in traces, so their field names must not change.
  */
 
 import { getOrMake } from '../../core/get-or-make.ts'
@@ -19,35 +22,37 @@ import type { Plain, Process } from './monitor.ts'
 
 export interface MonitorConfiguration {
   readonly state: Plain
-  /** Open operations that have taken effect, by process. */
+  /** The pending operations that are already linearized, sorted. */
   readonly placed: readonly PlacedOperation[]
   /** Crashed operations that may still take effect. */
   readonly crashed: readonly MonitoredCall[]
-  /** What took effect after the state; the first is an open operation that does what depends on what it will return. */
+  /** Operations linearized after `state` but not yet applied. The first is a pending operation whose effect depends on its result. */
   readonly steps: readonly CompletedCall[]
 }
 
+/** A linearized operation with its outcome: `unknown` while it is pending, `crashed` if it will never return. */
 export interface CompletedCall {
   readonly call: MonitoredCall
   readonly ending: Ending | 'unknown' | 'crashed'
 }
 
+/** A pending operation that is already linearized, with the constraint that this puts on its result. */
 export interface PlacedOperation {
   readonly process: Process
   readonly must: Must
 }
 
-/** What is computed of a configuration again and again. */
+/** An interned configuration with its cached keys and successors. */
 interface Known {
   readonly configuration: MonitorConfiguration
-  /** Of all but what has crashed. */
+  /** The key of the configuration, excluding its crashed operations. */
   readonly group: string
   readonly crashed: readonly string[]
-  /** By the operation that takes effect. */
+  /** Cached successors, keyed by the operation that is linearized. */
   readonly next: Map<string, readonly Known[]>
 }
 
-/** Works on sets of configurations, and remembers what each can become. */
+/** Operations on sets of configurations. Interns configurations and caches their successors. */
 export class Configurations {
   readonly #effects: Effects
   readonly #known = new Map<string, Known>()
@@ -56,7 +61,7 @@ export class Configurations {
     this.#effects = effects
   }
 
-  /** Every configuration that some can become while nothing is called and nothing returns, they themselves included. */
+  /** Returns `from` and every configuration reachable from it by linearizing pending or crashed operations. */
   reachable(from: readonly MonitorConfiguration[], open: readonly MonitoredCall[]): MonitorConfiguration[] {
     const found = new Set(from.map((one) => this.#know(one)))
     for (const known of found) for (const next of this.#successors(known, open)) found.add(next)
@@ -64,8 +69,8 @@ export class Configurations {
   }
 
   /**
-   * Those in which an operation ended as its client was told.
-   * @param others the operations that are open besides it
+   * Returns the configurations in which `call` is linearized and has the given outcome.
+   * @param others the other pending operations
    */
   ended(
     from: readonly MonitorConfiguration[],
@@ -78,7 +83,10 @@ export class Configurations {
     return [...from.filter((one) => hasTakenEffect(one, call)).flatMap((one) => this.#told(one, call, ending)), ...now]
   }
 
-  /** After an operation of which nobody will know what became of it; `as` what may still take effect, if anything. */
+  /**
+   * Returns the configurations after `call` ends in `info`.
+   * @param remainder the call to record as able to take effect later, or null if it cannot change the state
+   */
   crashed(from: readonly MonitorConfiguration[], call: MonitoredCall, as: MonitoredCall | null): MonitorConfiguration[] {
     return from.flatMap((one) => {
       if (hasTakenEffect(one, call)) return this.#told(one, call, 'crashed')
@@ -86,7 +94,7 @@ export class Configurations {
     })
   }
 
-  /** The states that a configuration can be in. */
+  /** Returns the states that can result from applying the configuration's deferred steps. */
   statesOf({ state, steps }: MonitorConfiguration): Plain[] {
     return steps.reduce<Plain[]>(
       (states, { call, ending }) =>
@@ -95,11 +103,11 @@ export class Configurations {
     )
   }
 
-  /** Without those that another makes superfluous, in order. */
+  /** Removes the configurations that others subsume, and returns the rest in canonical order. */
   essential(from: readonly MonitorConfiguration[], open: readonly MonitoredCall[]): readonly MonitorConfiguration[] {
     const all = new Set(from.map((one) => this.#know(one)))
     if (all.size === 1) return [...all].map(({ configuration }) => configuration)
-    // None becomes itself again, so what another becomes is superfluous.
+    // Reachability has no cycles, so a configuration reachable in one or more steps is subsumed by a different one.
     const become = new Set<Known>()
     for (const known of all) for (const next of this.#successors(known, open)) become.add(next)
     for (const known of become) for (const next of this.#successors(known, open)) become.add(next)
@@ -119,7 +127,7 @@ export class Configurations {
     return next
   }
 
-  /** An open operation takes effect. */
+  /** Returns the successors in which the pending operation `call` is linearized. */
   #placing({ configuration, next }: Known, call: MonitoredCall): readonly Known[] {
     return getOrMake(next, `${typeof call.process} ${call.process} ${call.f} ${keyOf(call.input)}`, () => {
       const steps = [...configuration.steps, { call, ending: 'unknown' as const }]
@@ -127,7 +135,7 @@ export class Configurations {
     })
   }
 
-  /** A crashed operation takes effect; where that changes nothing, it need not. */
+  /** Returns the successors in which the crashed operation at `index` is linearized, omitting those in which it changes nothing. */
   #reviving({ configuration, next }: Known, call: MonitoredCall, at: number): readonly Known[] {
     return getOrMake(next, `crashed ${at}`, () => {
       const crashed = configuration.crashed.toSpliced(at, 1)
@@ -137,7 +145,7 @@ export class Configurations {
     })
   }
 
-  /** An operation that has taken effect is said to have ended so. */
+  /** Applies the outcome of an operation that is already linearized. Returns no configuration if the outcome contradicts it. */
   #told(one: MonitorConfiguration, call: MonitoredCall, ending: Ending | 'crashed'): MonitorConfiguration[] {
     const { must } = one.placed.find(({ process }) => process === call.process) ?? {}
     if (must === undefined) {
@@ -148,7 +156,7 @@ export class Configurations {
     return [{ ...one, placed: one.placed.filter((other) => other.process !== call.process) }]
   }
 
-  /** Takes the steps whose effect is known into the state; none remains where they are impossible. */
+  /** Applies the deferred steps up to the first whose effect depends on an unknown result. Returns no configuration if they are illegal. */
   #settled(one: MonitorConfiguration): MonitorConfiguration[] {
     const [first, ...steps] = one.steps
     if (first === undefined) return [one]
@@ -176,14 +184,14 @@ export class Configurations {
   }
 }
 
-/** Whether an operation that is open has taken effect. */
+/** Whether the pending operation is already linearized in the configuration. */
 export function hasTakenEffect({ placed, steps }: MonitorConfiguration, { process }: MonitoredCall): boolean {
   return (
     placed.some((other) => other.process === process) || steps.some(({ call, ending }) => ending === 'unknown' && call.process === process)
   )
 }
 
-/** Whether one that is otherwise the same has all the crashed operations left that the other has. */
+/** Whether the first configuration's crashed operations include the second's, as multisets. */
 function hasMore({ crashed: more }: Known, { crashed: fewer }: Known): boolean {
   const left = [...more]
   return fewer.every((call) => {

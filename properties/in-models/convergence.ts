@@ -1,14 +1,16 @@
 /**
- * What replicated systems promise of a state, as checks to put into properties: each answers `true`, or says in a sentence what is
- * wrong. When to ask (nothing is on its way, faults have healed) is up to the model.
+ * Predicates on the state of a replicated system, for use in a model's properties. Each returns `true` or a sentence that describes the
+ * violation. The model decides when they apply, for example once no message is in flight and all faults have healed.
  */
 import { keyOf, showValue } from '../../core/value.ts'
 import { type Answer, type Plain, plainOf } from './monitor.ts'
 
 /**
- * Whether replicas agree: convergence, to be asked once everything has been delivered (Shapiro, Preguiça, Baquero & Zawirski,
- * Conflict-free replicated data types, SSS 2011: replicas that have delivered the same updates have equivalent states).
- * @param replicas what each shows to clients, in the order of their numbers
+ * Checks that all replicas are equal. Call it once every update has been delivered (Shapiro, Preguiça, Baquero & Zawirski, Conflict-free
+ * replicated data types, SSS 2011: replicas that have delivered the same updates have equivalent states).
+ * @param replicas the client-visible value of each replica, in replica order
+ * @example
+ * converged([1, 1, 2]) // 'replica 0 holds 1 and replica 2 holds 2'
  */
 export function converged(replicas: Iterable<unknown>): Answer {
   const [first, ...others] = [...replicas].map((replica) => ({ shown: show(replica), key: keyOf(replica) }))
@@ -17,8 +19,8 @@ export function converged(replicas: Iterable<unknown>): Answer {
 }
 
 /**
- * Whether no acknowledged write is lost: every one of them is still there, or something that may replace it.
- * @param isKept whether a write is where clients can find it
+ * Checks that no acknowledged write is lost.
+ * @param isKept whether clients can still read the write, or a write that legitimately replaced it
  */
 export function durable<W>(acknowledged: Iterable<W>, isKept: (write: W) => boolean): Answer {
   for (const write of acknowledged) if (!isKept(write)) return `acknowledged write ${show(write)} is lost`
@@ -26,13 +28,13 @@ export function durable<W>(acknowledged: Iterable<W>, isKept: (write: W) => bool
 }
 
 /**
- * Whether every client that waits at a node which is up still can be answered without help from outside. On a finite model this is
- * the availability of the CAP theorem (Gilbert & Lynch, Brewer's conjecture, SIGACT News 33(2), 2002: every request received by a
- * non-failing node must result in a response) as far as one state can show it: asked in all reachable states, it is violated iff
- * some client waits and no step but the end of a fault can lead to its answer. It does not see clients that are passed over forever
- * while others make progress, which is a matter of fairness.
- * @param waiting clients of nodes that are up, each with what it waits for
- * @param canBeHelped whether something that may lead to the answer can happen while the fault lasts
+ * Checks that every client waiting at a live node can still get a response while the fault lasts.
+ *
+ * This is the availability of the CAP theorem (Gilbert & Lynch, Brewer's conjecture, SIGACT News 33(2), 2002: every request received by a
+ * non-failing node must result in a response), as far as a single state can show it. As an invariant of a finite model, it is violated iff
+ * some client waits and only the end of a fault can lead to its response. It does not detect starvation, which is a liveness property.
+ * @param waiting the waiting clients of live nodes, each with its request
+ * @param canBeHelped whether a step that may lead to the response is possible while the fault lasts
  */
 export function available<C>(waiting: Iterable<C>, canBeHelped: (client: C) => boolean): Answer {
   for (const client of waiting)
@@ -41,8 +43,8 @@ export function available<C>(waiting: Iterable<C>, canBeHelped: (client: C) => b
 }
 
 /**
- * Whether parts of one change are in effect all together or not at all (Lynch, Merritt, Weihl & Fekete, Atomic Transactions, 1993).
- * @param parts whether each has taken effect, or `null` while that is open
+ * Checks that the parts of a change take effect all together or not at all (Lynch, Merritt, Weihl & Fekete, Atomic Transactions, 1993).
+ * @param parts whether each part took effect, or `null` while it is undecided
  */
 export function atomic(parts: Iterable<boolean | null>): Answer {
   const all = [...parts]

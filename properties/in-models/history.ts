@@ -1,6 +1,6 @@
 /**
- * Linearizability (Herlihy & Wing, TOPLAS 1990) of what the clients of a model see, judged while they see it: `verify` without a
- * recorded history. Its value is not the history but what can be made of it (see configurations.ts).
+ * An online linearizability monitor (Herlihy & Wing, TOPLAS 1990) for the clients of a model. Its state is the set of possible
+ * configurations (see configurations.ts) rather than the history, so histories with the same possible futures share one model state.
  */
 import { HistoryError } from '../../core/history-error.ts'
 import { requireOptions } from '../../core/history-options.ts'
@@ -15,24 +15,24 @@ import { Effects, type Ending, type MonitoredCall, operationOf } from './effects
 import { type Answer, impossible, inserted, openOf, type Plain, type Process, plainOf, without } from './monitor.ts'
 
 export interface HistoryOptions {
-  /** What `fail` says: the operation did not happen (the default), or it ran and its client observed a failure that the specification knows. */
+  /** The meaning of `fail`: the operation had no effect (the default), or it ran and returned a failure that the specification defines. */
   readonly fail?: 'did-not-happen' | 'observed'
-  /** The state at the start, instead of the specification's own. */
+  /** Overrides the specification's initial state. */
   readonly initial?: Plain
 }
 
-/** The value of a history: what is open and all that can have happened, or why nothing can. */
+/** The monitor's state: the pending operations and the possible configurations, or the explanation of a violation. */
 export type HistoryValue =
   | { readonly open: readonly MonitoredCall[]; readonly possible: readonly MonitorConfiguration[] }
   | { readonly violated: string }
 
-/** The events of operations, in the words of histories. After `info`, the process goes on as if it were another one. */
+/** A monitor's transitions, named after Jepsen's event types. Each returns the next state. After `info`, the process ID may be reused. */
 export interface OperationEvents<V> {
   readonly invoke: (value: V, process: Process, f: string, input?: Plain) => V
   readonly ok: (value: V, process: Process, output?: Plain) => V
-  /** The operation failed. */
+  /** Completes the pending operation with a failure. */
   readonly fail: (value: V, process: Process) => V
-  /** Nobody will know whether it happens, now or later, or never. */
+  /** Marks the pending operation as indeterminate: it may take effect at any later time, or never. */
   readonly info: (value: V, process: Process) => V
 }
 
@@ -42,14 +42,18 @@ export interface HistoryMonitor<V = HistoryValue> {
   readonly events: OperationEvents<V>
   readonly questions: {
     readonly linearizable: (value: V) => Answer
-    /** Whether no operation is open; once violated, nobody looks any more. */
+    /** Whether no operation is pending. Always true after a violation, when operations are no longer tracked. */
     readonly isQuiet: (value: V) => boolean
   }
 }
 
 /**
- * Watches operations on one object.
- * @throws HistoryError `specification` for one that looks at times, which models do not have
+ * Creates a monitor that checks the linearizability of operations on one object.
+ * @throws HistoryError `specification` if the specification uses timestamps, which models do not have
+ * @example
+ * const { initial, events, questions } = history(register)
+ * const written = events.ok(events.invoke(initial, 0, 'write', 1), 0)
+ * questions.linearizable(events.ok(events.invoke(written, 1, 'read'), 1, 1)) // true
  */
 export function history<S extends Value>(spec: Spec<S>, options: HistoryOptions = {}): HistoryMonitor {
   requireOptions('history', options, { fail: true, initial: true })
@@ -110,7 +114,7 @@ export function history<S extends Value>(spec: Spec<S>, options: HistoryOptions 
   }
 }
 
-/** Which return has no explanation, and in which states it was looked for. */
+/** Explains why `call` cannot have this outcome in any of the states in `before`. */
 function unexplained(spec: Spec, call: MonitoredCall, ending: Ending, before: readonly Plain[]): string {
   const machine = new SpecMachine(spec)
   const failing = typeof ending === 'object' ? operationOf(call, 'ok', ending.ok) : operationOf(call, 'fail')

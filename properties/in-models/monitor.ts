@@ -1,24 +1,24 @@
 /**
- * Monitors that judge the clients of a model while its state space is explored. A monitor's value says all that the past can still
- * mean for the future, and nothing else: paths that differ only in what no longer matters meet in one state.
+ * Types and helpers for monitors, which check the clients of a model during state-space exploration. A monitor's state holds only the
+ * information that can affect future verdicts, in canonical form, so that paths that differ in irrelevant ways reach the same state.
  */
 import { HistoryError } from '../../core/history-error.ts'
 import { showValue, type Value } from '../../core/value.ts'
 
-/** What models have as values. */
+/** A JSON-like value, as stored in the state of a model. */
 export type Plain = null | boolean | number | string | readonly Plain[] | { readonly [key: string]: Plain }
 
 export type Process = number | string
 
-/** What a question after a promise answers: `true`, or in a sentence how it was broken. */
+/** `true` if a property holds, otherwise a sentence that describes the violation. */
 export type Answer = true | string
 
-/** An operation, or a transaction, that has begun and not ended. */
+/** An entry in a per-process list, such as a pending operation or a running transaction. */
 export interface Begun {
   readonly process: Process
 }
 
-/** Sorted by process, as all lists in values are by something: equal futures must be equal values. */
+/** Returns a copy of the list with `entry` inserted. The list stays sorted by process, so that equivalent monitor states are equal. */
 export function inserted<T extends Begun>(open: readonly T[], begun: T): readonly T[] {
   const at = open.findIndex(({ process }) => comesBefore(begun.process, process))
   return at === -1 ? [...open, begun] : [...open.slice(0, at), begun, ...open.slice(at)]
@@ -32,7 +32,10 @@ export function openOf<T extends Begun>(open: readonly T[], process: Process): T
   return open.find((other) => other.process === process)
 }
 
-/** @throws HistoryError `history-events`: the model's clients do what no clients can */
+/**
+ * Reports that the model's clients produced a malformed history.
+ * @throws HistoryError `history-events`
+ */
 export function impossible(process: Process, what: string): never {
   throw new HistoryError('history-events', `process ${showValue(process)} ${what}`)
 }
@@ -41,7 +44,7 @@ function comesBefore(a: Process, b: Process): boolean {
   return typeof a === typeof b ? a < b : typeof a === 'number'
 }
 
-/** The values of models have no bigints. */
+/** Casts a value to `Plain`, which is safe because model values contain no bigints. */
 export function plainOf(value: Value): Plain {
   return value as Plain
 }

@@ -1,7 +1,6 @@
 /**
- * Isolation levels of the transactions of a model, judged while they run. The value is what the oracle needs of the transactions and
- * nothing else: of a level without an order, the set of those that took effect, whoever ran them and when; of one that keeps session
- * order, those of each session in order; of one in real time, which of them had ended before which others began.
+ * A monitor for the isolation level of a model's transactions. Its state holds only the information that the level needs: the set of
+ * finished transactions, plus their session order if the level has one, plus their real-time order if the level is strict.
  */
 import { HistoryError } from '../../core/history-error.ts'
 import { keyOf } from '../../core/value.ts'
@@ -19,11 +18,11 @@ interface Running {
   readonly began: number
 }
 
-/** A step as in histories of Jepsen: `['r' or 'w', key, value]`. */
+/** A micro-operation in Jepsen's format: `['r' or 'w', key, value]`. */
 type Read = readonly ['r' | 'w', Plain, Plain]
 
 interface Ended {
-  /** `null` where the level does not ask for it. */
+  /** `null` if the level ignores session order. */
   readonly process: Process | null
   readonly status: TransactionStatus
   readonly steps: readonly Read[]
@@ -33,9 +32,9 @@ interface Ended {
 
 export interface TransactionsValue {
   readonly running: readonly Running[]
-  /** In session order, where that matters. */
+  /** In canonical order: by session if the level has session order, otherwise by content. */
   readonly ended: readonly Ended[]
-  /** Goes up when a transaction begins after others have ended; 0 where the level does not ask for it. */
+  /** A logical clock that advances when a transaction begins after another has ended. Always 0 if the level ignores real time. */
   readonly time: number
 }
 
@@ -44,25 +43,32 @@ export interface TransactionsMonitor {
   readonly initial: TransactionsValue
   readonly events: {
     readonly begin: (value: TransactionsValue, process: Process) => TransactionsValue
-    /** Null is what was there before anything was written. */
+    /** Records a read. `null` stands for the key's initial value. */
     readonly read: (value: TransactionsValue, process: Process, key: Plain, seen: Plain) => TransactionsValue
     readonly write: (value: TransactionsValue, process: Process, key: Plain, written: Plain) => TransactionsValue
     readonly commit: (value: TransactionsValue, process: Process) => TransactionsValue
     readonly abort: (value: TransactionsValue, process: Process) => TransactionsValue
-    /** Nobody will know whether it took effect. The process goes on as if it were another one. */
+    /** Ends the transaction with an indeterminate outcome. The process then starts a new session. */
     readonly info: (value: TransactionsValue, process: Process) => TransactionsValue
   }
   readonly questions: {
-    /** Whether what was committed so far is at the level. */
+    /** Checks the transactions so far against the isolation level. */
     readonly isolated: (value: TransactionsValue) => Answer
     readonly isQuiet: (value: TransactionsValue) => boolean
   }
 }
 
-/** Watches transactions that read and write registers. Every write of a key has to write another value, so that it is known who read what. */
+/**
+ * Creates a monitor for transactions that read and write registers. Each write to a key must use a distinct value, so that every read
+ * identifies its writer.
+ * @example
+ * const { initial, events, questions } = transactions('serializable')
+ * const written = events.write(events.begin(initial, 0), 0, 'x', 1)
+ * questions.isolated(events.commit(written, 0)) // true
+ */
 export function transactions(level: IsolationLevel = 'serializable'): TransactionsMonitor {
   const { order, base } = meaningOf(level)
-  // Causal consistency has session order in all its variants.
+  // Every variant of causal consistency includes session order.
   const keepsSessions = order !== 'none' || base === 'causal'
   const keepsTime = order === 'real-time'
   const add = (value: TransactionsValue, process: Process, step: Read): TransactionsValue => {
@@ -100,7 +106,7 @@ function runningOf({ running }: TransactionsValue, process: Process): Running {
   return openOf(running, process) ?? impossible(process, 'has no transaction running')
 }
 
-/** The session is over; another may begin under its name. */
+/** Ends the process's session by renaming it, so that the process ID can start a new one. */
 function crashed(value: TransactionsValue, process: Process, keepsSessions: boolean): TransactionsValue {
   if (!keepsSessions) return value
   const taken = new Set(value.ended.map((one) => one.process))
@@ -110,7 +116,7 @@ function crashed(value: TransactionsValue, process: Process, keepsSessions: bool
   return { ...value, ended: inOrder(ended, true) }
 }
 
-/** By session, or by what they did. */
+/** Sorts stably by session, or by content if the level ignores sessions. */
 function inOrder(ended: readonly Ended[], keepsSessions: boolean): readonly Ended[] {
   const named = ended.map((one, at) => ({ one, at, name: keyOf(keepsSessions ? one.process : one) }))
   return named.sort((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : a.at - b.at)).map(({ one }) => one)
@@ -122,7 +128,7 @@ function answer({ running, ended }: TransactionsValue, level: IsolationLevel, ke
     levels: [level],
   })
   const [found] = judgement.levels
-  // Before anything has committed nothing is wrong.
+  // The check is inapplicable until a transaction commits, which is not a violation.
   if (found?.verdict === 'holds' || found?.because.kind === 'inapplicable') return true
   if (found?.verdict !== 'violated') throw new HistoryError('option', `cannot decide whether the transactions are ${level}`)
   const story = storyOfLevel(found, judgement)
@@ -135,7 +141,7 @@ function trimmed(text: string): string {
   return text.trim()
 }
 
-/** What one that is still running has read does not count: it may abort. */
+/** Converts to the isolation checker's format. The reads of a running transaction are left unknown, because it may still abort. */
 function transactionOf({ process, status, steps, began, ended }: Ended, keepsTime: boolean, isRunning: boolean): Transaction {
   return {
     process,
@@ -144,7 +150,7 @@ function transactionOf({ process, status, steps, began, ended }: Ended, keepsTim
       ([f, key, value]): TransactionOperation =>
         f === 'w' ? { f: 'write', key, value } : { f: 'read', key, value: isRunning ? undefined : value },
     ),
-    // Those that ended at a time ended before those that began at a later one, and after those that began at it.
+    // Within one tick of the logical clock, all begins precede all ends.
     began: keepsTime ? 2 * began : null,
     ended: keepsTime && !isRunning && status !== 'unknown' ? 2 * ended + 1 : null,
   }

@@ -1,6 +1,6 @@
 /**
- * A history that is kept whole, and judged by `verify` whenever it is asked: what `history` says with fewer states. For
- * measurements, and for tests that hold one against the other.
+ * A naive linearizability monitor that stores the whole history and calls `verify` on every check. It gives the same verdicts as `history`
+ * with many more states, and serves as a baseline for benchmarks and differential tests.
  */
 import type { Value } from '../../core/value.ts'
 import { nothingJudged } from '../decision.ts'
@@ -10,7 +10,7 @@ import { verify } from '../verify.ts'
 import type { HistoryMonitor } from './history.ts'
 import type { Plain, Process } from './monitor.ts'
 
-/** An event; of its operation only the name of its process, once it has been invoked. */
+/** A history event without its index. A completion repeats the `f` of its invocation. */
 export interface WholeEvent {
   readonly process: Process
   readonly type: HistoryEvent['type']
@@ -18,7 +18,7 @@ export interface WholeEvent {
   readonly value: Plain
 }
 
-/** Watches operations on one object. A process must not go on after `info`. */
+/** Creates the monitor for one object. A process must not invoke another operation after `info`. */
 export function wholeHistory<S extends Value>(spec: Spec<S>): HistoryMonitor<readonly WholeEvent[]> {
   const ending = (value: readonly WholeEvent[], process: Process, type: HistoryEvent['type'], output: Plain): readonly WholeEvent[] => {
     const f = value.findLast((event) => event.process === process)?.f ?? ''

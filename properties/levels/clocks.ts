@@ -1,11 +1,12 @@
 /**
- * Vector clocks of the operations of a register history, for a block of chains at a time. Where sessions come and go, most
- * operations know nothing of the chains of a block, or all that can be known of them; only the others have a row.
+ * Vector clocks for the operations of a register history, computed for one block of `width` chains at a time. If sessions are short, most
+ * operations follow either none of a block's operations (`empty`) or all that are visible outside their chains (`complete`). Only the
+ * remaining (`partial`) operations need their row of counters to be filled in.
  */
 import type { Budget } from '../../core/budget.ts'
 import type { RegisterHistory } from './register-history.ts'
 
-/** Of one count. */
+/** The size of one vector clock entry. */
 export const bytesOfClock = 4
 
 const empty = 0
@@ -17,7 +18,7 @@ export class OperationClocks {
   private readonly position: Int32Array
   private readonly width: number
   private readonly budget: Budget
-  /** How much of each chain operations outside of it can know. */
+  /** For each chain, the length of the prefix that can precede operations of other chains. */
   private readonly known: Int32Array
   private readonly state: Uint8Array
   private readonly rows: Int32Array
@@ -34,7 +35,7 @@ export class OperationClocks {
     this.rows = new Int32Array(chain.length * width)
   }
 
-  /** Counts for the chains from `low`, along an order that all edges respect. */
+  /** Computes the clocks for the block that starts at chain `low`. `order` must be a topological order. */
   fill(low: number, order: readonly number[], eachSuccessor: (i: number, visit: (to: number) => void) => void): void {
     this.low = low
     this.state.fill(empty)
@@ -47,7 +48,7 @@ export class OperationClocks {
     }
   }
 
-  /** How many operations of a chain of the block come before an operation, or are it. */
+  /** Returns how many operations of `chain` precede or equal operation `i`. The chain must be in the current block. */
   count(i: number, chain: number): number {
     const state = this.state[i]
     if (state === empty) return 0

@@ -1,13 +1,13 @@
 /**
- * A guess at one order of a register history: the writes of each key in the order in which they were invoked, as far as the
- * forced orders allow, and each read before the write that overwrites what it read.
+ * A heuristic for the total order of a register history. It orders each key's writes by invocation, as far as the forced edges allow, and
+ * puts each read before the write that overwrites its value.
  */
 import { pushTo } from '../../core/groups.ts'
 import { Heap } from '../../core/heap.ts'
 import { fromInitial, type RegisterHistory } from './register-history.ts'
 import type { PrecedenceEdge } from './saturation.ts'
 
-/** An order that explains every read; `null` where the guess was wrong. */
+/** Returns a total order in which every read returns the latest write, or `null` if the guessed write order leads to a cycle. */
 export function guessOrder(history: RegisterHistory, forced: readonly PrecedenceEdge[]): readonly number[] | null {
   const { before, source, key, writes } = history
   const successors: number[][] = Array.from({ length: key.length }, () => [])
@@ -31,12 +31,12 @@ export function guessOrder(history: RegisterHistory, forced: readonly Precedence
   return earliestFirst(successors)
 }
 
-/** The initial value of a key, among the versions. */
+/** Returns the negative ID that stands for a key's initial value among the write indexes. */
 function initialOf(key: number): number {
   return -1 - key
 }
 
-/** An order that keeps the edges, with the operation first that was invoked first; `null` where they are cyclic. */
+/** Sorts topologically, breaking ties by invocation order. Returns `null` if the graph has a cycle. */
 function earliestFirst(successors: readonly (readonly number[])[]): number[] | null {
   const waiting = new Int32Array(successors.length)
   for (const targets of successors) for (const to of targets) waiting[to] = (waiting[to] as number) + 1

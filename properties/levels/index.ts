@@ -1,4 +1,4 @@
-/** The consistency levels other than linearizability, by name. */
+/** The registry of all consistency levels except linearizability. */
 import { boundedStaleness } from './bounded-staleness.ts'
 import { causalConvergence, causallyConsistent } from './causal.ts'
 import { delivery } from './delivery.ts'
@@ -121,5 +121,5 @@ const list: readonly Level[] = [
   },
 ]
 
-/** By name. */
+/** The levels, keyed by name. */
 export const levels: Readonly<Record<string, Level>> = Object.fromEntries(list.map((level) => [level.name, level]))

@@ -1,4 +1,4 @@
-/** The names of the levels of consistency, the strongest first as far as they can be compared. */
+/** The consistency levels, from strongest to weakest as far as they are comparable. */
 export const levelNames = [
   'linearizable',
   'sequential',

@@ -1,10 +1,16 @@
 /**
- * Saturation of a register history: from program order and from who read from whom, the orders of writes that they force,
- * until nothing more follows or the orders contradict each other. The levels differ in whose reads count and in what follows
- * from them (Bouajjani, Enea, Guerraoui & Hamza, On verifying causal consistency, POPL 2017; for the antidependencies of
- * sequential consistency: Biswas & Enea, On the complexity of checking transactional consistency, OOPSLA 2019).
+ * Saturation of a register history. Starting from program order and reads-from, it adds the precedence edges that every valid order must
+ * contain, until it reaches a fixpoint or a contradiction. There are two inference rules, for operations on the same key:
  *
- * Every order contains program order, so what precedes an operation is a prefix of each chain: a vector clock (clocks.ts).
+ * - Overwritten: if r reads from w and another write w' precedes r, then w' precedes w. If r read the initial value, that is a
+ *   contradiction.
+ * - Antidependency: if r reads from w and w precedes another write w', then r precedes w'.
+ *
+ * `SaturationRules` selects the reads and rules that a level uses (Bouajjani, Enea, Guerraoui & Hamza, On verifying causal consistency,
+ * POPL 2017; for antidependencies: Biswas & Enea, On the complexity of checking transactional consistency, OOPSLA 2019).
+ *
+ * The graph always contains program order, so the predecessors of an operation form a prefix of each chain and can be represented by a
+ * vector clock (clocks.ts). It also suffices to apply the rules to the last preceding write of each chain.
  */
 import { firstWhere } from '../../core/bisect.ts'
 import type { Budget } from '../../core/budget.ts'
@@ -13,50 +19,56 @@ import { bytesOfClock, OperationClocks } from './clocks.ts'
 import { fromInitial, type RegisterHistory } from './register-history.ts'
 
 export interface Rules {
-  /** Whether an operation comes after the write that it read. */
+  /** Whether the operation is ordered after the write that it read from. */
   readonly follows: (operation: number) => boolean
-  /** Whether a read forces writes of its key that precede it to precede the write that it read. */
+  /** Whether the overwritten rule applies to this read. */
   readonly forces: (operation: number) => boolean
-  /** Whether a read precedes the writes that come after the write that it read. */
+  /** Whether the antidependency rule applies. */
   readonly antidependencies: boolean
-  /** `once`: forced orders force nothing more. `direct`: neither do they combine with each other. */
+  /**
+   * `fixpoint` repeats until no edge is added. `once` infers one round of edges and checks them for cycles together. `direct` checks each
+   * inferred edge on its own against the base edges.
+   */
   readonly depth: 'direct' | 'once' | 'fixpoint'
-  /** Chains whose clocks are held at once; by default as many as the processes of most histories. */
+  /** The number of chains whose clocks are computed at once. The default exceeds the number of processes in most histories. */
   readonly blockWidth?: number
 }
 
-/** Why one operation precedes another. */
+/** An ordering constraint between two operations, with its justification. */
 export interface PrecedenceEdge {
   readonly from: number
   readonly to: number
-  /** Program order; a read after its write; a write before the write that a later read returned; a read before an overwriting write. */
+  /** Program order, reads-from, or one of the two inference rules. */
   readonly kind: 'program' | 'read' | 'overwritten' | 'antidependency'
-  /** The read that forces it. */
+  /** The read from which the edge was inferred. For a base edge, it equals `to`. */
   readonly because: number
 }
 
-/** Why no order exists: a cycle, or a path from a write to a read of the initial value. */
+/** A proof that no order exists: a cycle, or a path from a write to a read of the same key's initial value. */
 export interface Contradiction {
   readonly kind: 'cycle' | 'initial'
   readonly path: readonly PrecedenceEdge[]
-  /** The operations on the path, and those that force its edges. */
+  /** The operations on the path and those that justify its inferred edges. */
   readonly involved: readonly number[]
 }
 
 export interface Saturation {
   readonly contradiction: Contradiction | null
-  /** Edges that were forced, beside program order and reads. */
+  /** The inferred edges, which exclude program order and reads-from. */
   readonly forced: readonly PrecedenceEdge[]
-  /** An order of the operations that all edges respect; empty with a contradiction. */
+  /** A topological order of the operations; empty if there is a contradiction. */
   readonly order: readonly number[]
 }
 
 const usualBlockWidth = 128
 const bytesOfEdge = 200
-/** Of a look at the writes that a chain has of a key. */
+/** The budget steps charged for searching one chain's writes to a key. */
 const stepsOfLook = 16
 
-/** @throws LimitReached */
+/**
+ * Infers precedence edges according to `rules`, and returns them with either a topological order or a contradiction.
+ * @throws LimitReached
+ */
 export function saturate(history: RegisterHistory, rules: Rules): Saturation {
   const graph = new Graph(history, rules)
   if (rules.antidependencies) graph.orderInitialReads()
@@ -71,26 +83,27 @@ export function saturate(history: RegisterHistory, rules: Rules): Saturation {
   }
 }
 
-/** The operations in an order that keeps program order and puts reads after their writes, or the cycle for which there is none. */
+/** Sorts the operations by program order and reads-from, or returns a cycle in those relations. */
 export function causalOrder(history: RegisterHistory): Omit<Saturation, 'forced'> {
   const graph = new Graph(history, readsFollow)
   const order = graph.topologicalOrder()
   return order === null ? { order: [], contradiction: graph.cycle() } : { order, contradiction: null }
 }
 
-/** A shortest path of program order and reads. */
+/** Returns a shortest path of program-order and reads-from edges, or an empty list if there is none. */
 export function causalPath(history: RegisterHistory, from: number, to: number): readonly PrecedenceEdge[] {
   return new Graph(history, readsFollow).path(from, to, 0) ?? []
 }
 
 const readsFollow: Rules = { follows: () => true, forces: () => false, antidependencies: false, depth: 'direct' }
 
-/** The writes of one key in one chain, in program order. */
+/** The writes to one key in one chain, in program order. */
 interface ChainWrites {
   readonly chain: number
   readonly operations: number[]
 }
 
+/** The base edges, in compressed sparse row form, and the inferred edges, in one linked list per operation. */
 class Graph {
   readonly forced: PrecedenceEdge[] = []
   rounds = 0
@@ -98,9 +111,9 @@ class Graph {
   private readonly rules: Rules
   private readonly budget: Budget
   private readonly size: number
-  /** By key, then by chain. */
+  /** Indexed by key, and sorted by chain. */
   private readonly writesOf: ChainWrites[][]
-  /** The last reader of each write in each chain that may force something. */
+  /** For each write, its last reader in each chain. Earlier readers inherit that reader's antidependencies through program order. */
   private readonly lastReaders: Map<number, number[]>
   private readonly base: { readonly first: Int32Array; readonly to: Int32Array }
   private readonly forcedFirst: Int32Array
@@ -118,7 +131,7 @@ class Graph {
     this.forcedFirst = new Int32Array(this.size).fill(-1)
   }
 
-  /** A read of the initial value comes before all writes of its key. */
+  /** Orders each read of an initial value before all writes to its key. */
   orderInitialReads(): void {
     const { key } = this.history
     for (const read of this.lastReaders.get(fromInitial) ?? [])
@@ -128,7 +141,7 @@ class Graph {
       }
   }
 
-  /** Kahn's algorithm; `null` where there is a cycle. */
+  /** Sorts with Kahn's algorithm. Returns `null` if there is a cycle. */
   topologicalOrder(): readonly number[] | null {
     const incoming = this.incoming()
     const order: number[] = []
@@ -141,7 +154,7 @@ class Graph {
     return order.length === this.size ? order : null
   }
 
-  /** Adds the edges that follow from the present order. */
+  /** Runs one round of inference. `order` must be a topological order of the current edges. */
   force(order: readonly number[]): Contradiction | null {
     this.rounds++
     const chains = this.history.chains.length
@@ -156,7 +169,7 @@ class Graph {
     return null
   }
 
-  /** How much of each chain operations outside of it can know: up to the last that has a successor there. */
+  /** Returns, for each chain, the length of the prefix that ends with its last operation that has a successor in another chain. */
   private knownLengths(): Int32Array {
     const { chain, position, chains } = this.history
     const lengths = new Int32Array(chains.length)
@@ -168,7 +181,7 @@ class Graph {
     return lengths
   }
 
-  /** The shortest cycle that some searches find. */
+  /** Returns the shortest cycle through any of up to 40 sampled operations. */
   cycle(): Contradiction {
     const inside = this.cyclicPart()
     let best: PrecedenceEdge[] | null = null
@@ -239,7 +252,7 @@ class Graph {
     return incoming
   }
 
-  /** The operations that are on cycles or between them. */
+  /** Returns the operations on or between cycles, by repeatedly removing sources and then sinks. */
   private cyclicPart(): number[] {
     const incoming = this.incoming()
     const outgoing = new Int32Array(this.size)
@@ -267,7 +280,9 @@ class Graph {
     return Array.from(gone.keys()).filter((i) => gone[i] === 0)
   }
 
-  /** A shortest path, from an operation to itself around a cycle, that uses the first `edges` forced edges only. */
+  /**
+   * Returns a shortest path that uses only the base edges and the first `edges` inferred ones. If `from` equals `to`, the path is a cycle.
+   */
   path(from: number, to: number, edges: number, allowed?: ReadonlySet<number>): PrecedenceEdge[] | null {
     const { first, to: targets } = this.base
     const reachedBy = new Map<number, PrecedenceEdge>()
@@ -305,7 +320,7 @@ class Graph {
       involved.add(edge.from).add(edge.to)
       if (edge.kind !== 'overwritten' && edge.kind !== 'antidependency') continue
       involved.add(edge.because)
-      // Only what was known before the edge can have forced it.
+      // Justify an inferred edge only with edges that were added before it.
       const earlier = this.forced.indexOf(edge)
       const [start, end] = edge.kind === 'overwritten' ? [edge.from, edge.because] : [this.history.source[edge.because] as number, edge.to]
       if (start >= 0) pending.push(...(this.path(start, end, earlier < 0 ? Number.POSITIVE_INFINITY : earlier) ?? []))
@@ -362,12 +377,12 @@ function lastReaders({ source, chain, key }: RegisterHistory): Map<number, numbe
   return readers
 }
 
-/** The first group of a chain with at least this number. */
+/** Returns the index of the first group whose chain is at least `chain`. */
 function firstFrom(groups: readonly ChainWrites[], chain: number): number {
   return firstWhere(0, groups.length, (i) => (groups[i] as ChainWrites).chain >= chain)
 }
 
-/** The last operation whose position in its chain is below the limit. */
+/** Returns the last operation whose position in its chain is below `limit`. */
 function lastBefore(operations: readonly number[], position: Int32Array, limit: number): number | undefined {
   return operations[firstWhere(0, operations.length, (i) => (position[operations[i] as number] as number) >= limit) - 1]
 }

@@ -1,7 +1,7 @@
 /**
- * The search for an order of the operations on one register, consistent with real time, in which each read returns one of the
- * last k written values. Event by event it holds the configurations that are still possible: which of the open operations have
- * happened, and the last k writes. A read happens as soon as it can, since it changes nothing.
+ * Searches for an order of one register's operations, consistent with real time, in which each read returns one of the last k writes. Like
+ * just-in-time linearization, it processes events in order and maintains the set of possible configurations: the pending operations already
+ * linearized, and the last k writes. A read is linearized as soon as it is legal, because it changes nothing.
  */
 import type { Budget } from '../../core/budget.ts'
 import { type Interval, isBefore, type Moment } from './intervals.ts'
@@ -9,17 +9,18 @@ import { fromInitial, fromNothing } from './register-history.ts'
 
 export type StaleResult =
   | { readonly found: 'order' }
-  /** The operation whose end no configuration explains. */
+  /** `failing` is the first operation whose return no configuration allows. */
   | { readonly found: 'none'; readonly failing: Interval }
   | { readonly found: 'limit'; readonly limit: 'time' | 'memory'; readonly ended: number }
 
 interface Configuration {
-  /** Open operations that have happened. */
+  /** The pending operations that are already linearized. */
   readonly done: ReadonlySet<number>
-  /** The last k writes, the latest first. */
+  /** The last k writes, newest first. */
   readonly recent: readonly number[]
 }
 
+/** Runs the search. `maxConfigurations` limits the configurations explored at any one return. */
 export function findStaleOrder(intervals: readonly Interval[], k: number, budget: Budget, memory: number): StaleResult {
   const open = new Set<number>()
   const closed = new Set<number>()
@@ -62,14 +63,14 @@ export function findStaleOrder(intervals: readonly Interval[], k: number, budget
   }
   return { found: 'order' }
 
-  /** The configuration after an open operation that writes; `null` where it cannot happen, or a read has become impossible. */
+  /** Linearizes the pending write `i`. Returns `null` if that is illegal, or if it makes a pending read impossible. */
   function written({ done, recent }: Configuration, i: number): Configuration | null {
     const { writes, source } = intervals[i] as Interval
     if (!writes || done.has(i) || (source !== fromNothing && !recent.includes(source))) return null
     return settled({ done: new Set(done).add(i), recent: [i, ...recent.slice(0, k - 1)] })
   }
 
-  /** The configuration after all reads that are possible in it; `null` where one is not possible any more. */
+  /** Linearizes every pending read that is legal. Returns `null` if the write that one needs is no longer among the last k. */
   function settled({ done, recent }: Configuration): Configuration | null {
     const after = new Set(done)
     for (const i of open) {
@@ -95,7 +96,7 @@ function nameOf({ done, recent }: Configuration): string {
   return `${[...done].sort((a, b) => a - b).join()} ${recent.join()}`
 }
 
-/** Starts and ends in order; operations with an unknown end have none. */
+/** Returns the starts and ends in time order. Indeterminate operations have no end. */
 function eventsOf(intervals: readonly Interval[]): { readonly isStart: boolean; readonly i: number }[] {
   const events = intervals.flatMap(({ start, end }, i): { at: Moment; isStart: boolean; i: number }[] => [
     { at: start, isStart: true, i },

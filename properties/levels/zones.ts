@@ -1,16 +1,18 @@
 /**
- * Atomicity of a register whose written values are distinct, in O(n log n) (Gibbons & Korach, Testing shared memories, 1997). The
- * zone of a write reaches from the first end to the last start among it and its reads. Forward zones (first end before last start)
- * must not overlap, nor contain a backward one.
+ * Checks the linearizability of a register with distinct written values in O(n log n) (Gibbons & Korach, Testing shared memories, 1997).
+ * The zone of a write spans the earliest end and the latest start among the write and its reads. It is forward if that end precedes that
+ * start, and backward otherwise. The history is linearizable iff no two forward zones overlap and no forward zone contains a backward one.
  */
 import { firstWhere } from '../../core/bisect.ts'
 import { type Interval, isBefore, type Moment } from './intervals.ts'
 import { fromInitial } from './register-history.ts'
 
-/** The operations of two zones that exclude each other, two of each: the one that ended first, the one that began last. */
+/** The operations that bound two conflicting zones: from each zone, the first to end and the last to start. */
 export type Conflict = readonly Interval[]
 
-/** `null` if the intervals are atomic. No operation may both read and write, and no read may end before its write begins. */
+/**
+ * Returns a conflict, or `null` if the intervals are linearizable. No operation may both read and write, or end before its source begins.
+ */
 export function zoneConflict(intervals: readonly Interval[]): Conflict | null {
   const zones = zonesOf(intervals)
   const forward = zones.filter(isForward).sort((a, b) => compare(a.first, b.first))
@@ -28,10 +30,10 @@ export function zoneConflict(intervals: readonly Interval[]): Conflict | null {
 }
 
 interface Zone {
-  /** The first end, and whose it is; nobody's for the initial value. */
+  /** The earliest end, and its operation (`null` for the initial value). */
   first: Moment
   firstOf: Interval | null
-  /** The last start. */
+  /** The latest start, and its operation. */
   last: Moment
   lastOf: Interval | null
 }

@@ -1,12 +1,13 @@
 /**
- * A set of configurations without those that another makes superfluous. A configuration is a state with the open operations
- * that have been linearized to reach it, and how many crashed operations of each class were needed. Of two with the same
- * state and the same linearized mutators, the one that has linearized more observers and used fewer crashed operations can
- * do whatever the other can. So can one in which an open mutator is free, which is to say that it may or may not have been
- * linearized already (see just-in-time.ts).
+ * A hash set of configurations that keeps only those that no other one subsumes. A configuration consists of a state, the pending
+ * operations linearized to reach it, and the number of crashed operations used from each class.
  *
- * Rows of one Int32Array: state, end of the path, words of the mask of what is linearized, counts of used crashed operations,
- * words of the mask of what is free.
+ * A subsumes B if they have the same state, A has linearized every observer that B has, A has used no more crashed operations of any class,
+ * and they agree on every mutator that is not free in A. A free mutator may count as either linearized or not (see just-in-time.ts). The
+ * hash covers only the state and the mutators that cannot be free, so comparable rows share a bucket.
+ *
+ * Each configuration is a row of one Int32Array: the state, the end of its path, the bitmask of linearized operations, the counts of used
+ * crashed operations, and the bitmask of free operations. A subsumed row stays in place with its state set to -1.
  */
 import { extended } from '../../core/growing-array.ts'
 
@@ -19,7 +20,7 @@ export class ConfigurationSet {
   count = 0
   readonly words: number
   readonly crashed: number
-  /** Where the mask of free operations begins, and how many words it has: none, or as many as that of the linearized ones. */
+  /** The first column of the free mask. The mask has `words` words if operations can be free, otherwise none. */
   readonly freeColumn: number
   readonly freeWords: number
   readonly stride: number
@@ -28,9 +29,9 @@ export class ConfigurationSet {
   #heads: Int32Array
 
   /**
-   * @param words 32-bit words of the mask of open operations
-   * @param crashed classes of crashed operations
-   * @param canBeFree whether open mutators can be
+   * @param words the number of 32-bit words in a mask of pending operations
+   * @param crashed the number of columns for classes of crashed operations
+   * @param canBeFree whether rows include a free mask
    */
   constructor(words: number, crashed: number, capacity = 16, canBeFree = false) {
     this.words = words
@@ -60,10 +61,10 @@ export class ConfigurationSet {
   }
 
   /**
-   * Adds a row laid out as those of this set, unless one that is there makes it superfluous; rows that it makes superfluous die.
-   * @param mutators words of the mask of the open operations that may change the state
-   * @param overwriting words of the mask of those of them that can be free, where any can
-   * @returns the row's index, or -1
+   * Inserts a copy of `row` unless an existing row subsumes it, and marks the rows that it subsumes as dead.
+   * @param mutators the mask of pending operations that may change the state
+   * @param overwriting the mask of pending blind writes, which are the mutators that can be free
+   * @returns the new row's index, or -1 if it was subsumed
    */
   insert(row: Int32Array, mutators: Int32Array, overwriting: Int32Array = mutators): number {
     const { words, stride, freeWords } = this
@@ -82,7 +83,7 @@ export class ConfigurationSet {
     return this.#append(row, hash)
   }
 
-  /** How the row at an offset stands to another one. */
+  /** Returns `covers` if the row at `offset` subsumes `row`, `covered` if the reverse holds, and `apart` if neither does. */
   #compare(offset: number, row: Int32Array, mutators: Int32Array): 'covers' | 'covered' | 'apart' {
     const { rows, words, freeColumn, freeWords } = this
     if (rows[offset + stateColumn] !== row[stateColumn]) return 'apart'

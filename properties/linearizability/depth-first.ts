@@ -1,22 +1,30 @@
 /**
- * Depth-first search for a linearization (Wing & Gong, Testing and verifying concurrent objects, JPDC 1993), remembering the
- * configurations that led nowhere (Lowe, Testing for linearizability, 2017). Finds a linearization of highly concurrent
- * histories where the set of all configurations is too large to hold; holds the whole history.
+ * Depth-first search for a linearization (Wing & Gong, Testing and verifying concurrent objects, JPDC 1993), with Lowe's cache of visited
+ * configurations (Testing for linearizability, 2017). It needs the whole history in memory, but can find a linearization of a highly
+ * concurrent history whose full set of configurations is too large for just-in-time linearization.
  *
- * A configuration is remembered as its state, the first operation that is not linearized, and bits for those after it, so
- * that memory goes with the concurrency and not with the length. Observers that are legal are linearized without
- * alternative, and of operations that are alike only the one that returns first is tried.
+ * Invariants:
+ * - `#path` is a legal partial linearization that respects real time and ends in `#state`.
+ * - A completed operation is either in the doubly linked list of remaining operations or set in `#bits`. Operations are relinked in the
+ *   reverse order of their removal.
+ * - The crashed operations of a class are used in call order, so a count identifies them.
+ *
+ * The cache stores only the words of `#bits` from the first remaining operation to the last linearized one, so the size of an entry depends
+ * on the concurrency rather than on the length of the history. A legal observer is linearized without trying alternatives. Among the
+ * candidates of one class, only the one that returns first is tried.
  */
 import { extended } from '../../core/growing-array.ts'
 import { illegal, type SpecMachine } from './machine.ts'
 
+/** An operation reduced to its `SpecMachine` class and the positions of its call and return. */
 export interface CallEntry {
   readonly classId: number
   readonly call: number
-  /** `Infinity`: crashed. */
+  /** `Infinity` if the operation crashed. */
   readonly return: number
 }
 
+/** `paused` means that the step limit was reached, and `full` that the cache exceeded its memory limit. */
 export type SearchResult = 'holds' | 'violated' | 'paused' | 'full'
 
 export class DepthFirst {
@@ -25,7 +33,7 @@ export class DepthFirst {
   readonly #initial: readonly number[]
   #initialNext = 0
 
-  /** Completed operations in the order of their calls: class, call, return, and the list of those that are not linearized. */
+  /** The entry index of each completed operation, in call order. The arrays below use the same numbering. */
   readonly #index: number[] = []
   readonly #class: Int32Array
   readonly #call: Float64Array
@@ -41,14 +49,17 @@ export class DepthFirst {
   readonly #crashedEntries: number[][] = []
   readonly #used: Int32Array
 
-  /** Candidates of all open frames: the operation (or below -1 the crashed class) and the state after it. */
+  /**
+   * The candidates of all frames, as pairs of an operation (or `-1 - k` for crashed class k) and the resulting state. Between two frames
+   * lies an undo record: the operation taken and the state before it.
+   */
   readonly #candidates: number[] = []
   readonly #frames: number[] = []
   readonly #path: number[] = []
   #state = -1
   readonly #memo: Memo
   readonly #longest: number[] = []
-  /** How much of the path and of the longest one are the same. */
+  /** The length of the common prefix of `#path` and `#longest`. */
   #shared = 0
   steps = 0
 
@@ -77,7 +88,7 @@ export class DepthFirst {
     this.#class = Int32Array.from(this.#index, (i) => (entries[i] as CallEntry).classId)
     this.#call = Float64Array.from(this.#index, (i) => (entries[i] as CallEntry).call)
     this.#return = Float64Array.from(this.#index, (i) => (entries[i] as CallEntry).return)
-    // Position n is the head and the tail of the list.
+    // Node n is the sentinel of the circular list.
     this.#nextOpen = Int32Array.from({ length: n + 1 }, (_, i) => (i === n ? 0 : i + 1))
     this.#previousOpen = Int32Array.from({ length: n + 1 }, (_, i) => (i === 0 ? n : i - 1))
     if (n === 0) this.#nextOpen[0] = 0
@@ -91,17 +102,17 @@ export class DepthFirst {
     return this.#memo.bytes
   }
 
-  /** The longest linearization that was tried, as positions among the entries. */
+  /** The longest partial linearization that was backtracked from, as entry indexes. */
   get longest(): readonly number[] {
     return this.#longest
   }
 
-  /** The linearization found, as positions among the entries. */
+  /** Returns the linearization as entry indexes. Call it after `run` returns `holds`. */
   witness(): number[] {
     return [...this.#path]
   }
 
-  /** Searches on, for at most so many steps. */
+  /** Continues the search for about `limit` more steps. */
   run(limit: number): SearchResult {
     const until = this.steps + limit
     for (;;) {
@@ -118,7 +129,7 @@ export class DepthFirst {
     }
   }
 
-  /** Takes the next candidate of the top frame that leads somewhere new. */
+  /** Takes the top frame's next candidate that leads to an unvisited configuration. Returns false if there is none. */
   #advance(): boolean {
     const frames = this.#frames
     const candidates = this.#candidates
@@ -142,7 +153,7 @@ export class DepthFirst {
     return false
   }
 
-  /** Leaves the top frame, and takes back the operation that led to it. */
+  /** Pops the top frame and undoes the operation that led to it. */
   #back(): void {
     const start = this.#frames[this.#frames.length - 1] as number
     this.#frames.length -= 2
@@ -153,7 +164,7 @@ export class DepthFirst {
     this.#state = before
   }
 
-  /** Opens a frame with the candidates of the current configuration: those that no return precedes. */
+  /** Pushes a frame with the legal minimal operations: those called before every remaining operation's return. */
   #open(): void {
     const candidates = this.#candidates
     const start = candidates.length
@@ -226,13 +237,13 @@ export class DepthFirst {
     this.#left++
   }
 
-  /** Copies only what has changed since the last copy. */
+  /** Saves the current path as the longest, copying only the part after their common prefix. */
   #keepLongest(): void {
     for (let i = this.#shared; i < this.#path.length; i++) this.#longest[i] = this.#path[i] as number
     this.#shared = this.#path.length
   }
 
-  /** The first word of the bits that is not full, and the last that is not empty. */
+  /** Returns the index of the word of `#bits` that holds the first remaining operation. */
   #base(): number {
     return (this.#nextOpen[this.#count] as number) >> 5
   }
@@ -242,7 +253,10 @@ export class DepthFirst {
   }
 }
 
-/** Configurations that were visited, of variable length, in one array. */
+/**
+ * The visited set: a chained hash table of variable-length records in one array. A record holds the next record's offset, the hash, the
+ * state, the first word's index, the number of words, the words, and the counts of used crashed operations.
+ */
 class Memo {
   readonly #crashed: number
   readonly #maxBytes: number
@@ -264,7 +278,7 @@ class Memo {
     return this.bytes > this.#maxBytes
   }
 
-  /** Whether the configuration is new; one that needed more crashed operations than one visited is not. */
+  /** Adds a configuration and returns true, unless an equal one that used no more crashed operations was already visited. */
   add(state: number, base: number, top: number, bits: Int32Array, used: Int32Array): boolean {
     const words = Math.max(0, top - base + 1)
     let hash = Math.imul(state + 1, 0x9e3779b1) ^ Math.imul(base + 1, 0x85ebca6b)

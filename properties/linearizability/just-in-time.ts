@@ -1,24 +1,31 @@
 /**
- * Just-in-time linearization (Lowe, Testing for linearizability, Concurrency and Computation 2017, section 5): walks the
- * events in order with the set of all configurations that explain them so far, and linearizes an operation only when another
- * cannot return otherwise. When no configuration is left, the operation that returned is the first that cannot be placed.
+ * Just-in-time linearization (Lowe, Testing for linearizability, Concurrency and Computation 2017, section 5). It processes events in order
+ * and linearizes an operation only when a return requires it.
  *
- * Four prunings keep the set small. Crashed operations of one class are counted, not told apart, and of configurations that
- * differ in nothing else those survive that used fewer. Observers are linearized as soon as they are legal. Of open mutators
- * of one class, only the one that returns first is tried: a linearization with another first can exchange the two.
+ * Invariant: between events, every configuration in `#current` is reached by a linearization of the history so far, and every such
+ * linearization is subsumed by, or can be reached from, one of them. At a return, `#current` serves as the work list and `#next` collects
+ * the configurations in which the returning operation is linearized. If `#next` ends up empty, the history is not linearizable. Each
+ * pending operation occupies a slot, which is its bit in the masks and is reused after it returns.
  *
- * The fourth is about blind writes, which can happen in every state and leave the same state whatever they find. When one is
- * linearized, any other that is open and not linearized could have come immediately before it: the operations that returned
- * before that other was called come earlier still, and nobody sees what is overwritten at once. Such a write is free from
- * then on: when it returns, nothing has to be done for it, unless its value is wanted after all. A configuration in which it
- * is free stands for the one in which it is linearized and for the one in which it is not, and makes both superfluous. The
- * exchange of two of one class stays right, since a blind write that is linearized frees the other one.
+ * Four prunings keep the set small:
+ *
+ * 1. Crashed operations of one class are counted rather than distinguished. A configuration that used fewer of them subsumes an otherwise
+ * equal one.
+ * 2. An observer is linearized as soon as it is legal.
+ * 3. Among the pending mutators of one class, only the one that returns first is tried. Any linearization that starts with another one
+ * stays valid when the two are swapped.
+ * 4. A blind write is legal in every state and always produces the same state. When one is linearized, every other pending, unlinearized
+ * blind write could have come immediately before it: that respects real time, and the overwritten value is never observed. Such a write
+ * becomes "free". It may return without further work, or still be linearized later if its value is needed. A configuration in which it is
+ * free subsumes both the one in which it is linearized and the one in which it is not. The swap of pruning 3 remains valid, because
+ * linearizing either write frees the other.
  */
 import { invariant } from '../../core/invariant.ts'
 import { ConfigurationSet, maskColumn, pathColumn, stateColumn } from './configuration-set.ts'
 import { illegal, type SpecMachine } from './machine.ts'
 import { blind, inOrder, overwritten, Paths, plain } from './paths.ts'
 
+/** The result of processing a return: it was linearized (`done`), it cannot be (`stuck`), or the step limit was reached (`paused`). */
 export type StreamStatus = 'done' | 'stuck' | 'paused'
 
 export class JustInTime {
@@ -27,15 +34,15 @@ export class JustInTime {
   #current: ConfigurationSet
   #next: ConfigurationSet
   #scratch: Int32Array
-  /** Words of the mask of open mutators. */
+  /** The bitmask of pending mutators, by slot. */
   #mutators: Int32Array
-  /** Words of the mask of open blind writes. */
+  /** The bitmask of pending blind writes, by slot. */
   #overwriting: Int32Array
 
   readonly #slotOperation: number[] = []
   readonly #slotClass: number[] = []
   readonly #free: number[] = []
-  /** Open mutators in the order in which they return, and open observers. */
+  /** The slots of the pending mutators, sorted by return position. */
   readonly #openMutators: number[] = []
   readonly #openObservers: number[] = []
   readonly #deadline: number[] = []
@@ -43,22 +50,25 @@ export class JustInTime {
   readonly #crashedIndex = new Map<number, number>()
   readonly #crashedClass: number[] = []
   readonly #crashedOperations: number[][] = []
-  /** Of each crashed class, those that do the same on a condition. */
+  /**
+   * For each crashed class, the crashed classes that have the same effect under a condition. If both apply, the conditional one is used
+   * first.
+   */
   #conditional: number[][] = []
 
   readonly #closed: number[] = []
 
-  /** The slot of the return that is being worked on, the next row to expand, and how many rows there were before. */
+  /** The slot whose return is being processed, or -1 between events. */
   #returning = -1
   #isOptional = false
   #cursor = 0
   #before = 0
-  /** Steps taken: the measure of work. */
+  /** The work done so far, in the unit of the step limits. */
   steps = 0
-  /** Configurations held at once, at most. */
+  /** The largest number of configurations held at once. */
   peak = 1
 
-  /** @param keepsOrder whether whole linearizations can be asked for, which takes memory for every operation */
+  /** @param keepsOrder whether to record complete linearizations, which takes memory for every operation */
   constructor(machine: SpecMachine, initial: readonly number[], keepsOrder: boolean) {
     this.#machine = machine
     this.#paths = new Paths(keepsOrder)
@@ -79,8 +89,8 @@ export class JustInTime {
   }
 
   /**
-   * An invocation. Answers the slot by which to name its return.
-   * @param deadline position of its return
+   * Processes an invocation, and returns the slot to pass to `return`.
+   * @param deadline the position of the operation's return
    */
   call(operation: number, classId: number, deadline: number): number {
     const slot = this.#free.pop() ?? this.#slotOperation.length
@@ -101,7 +111,7 @@ export class JustInTime {
     return slot
   }
 
-  /** An invocation that never returns. Observers that crashed say nothing, and are not told of. */
+  /** Processes an invocation that never returns. Callers omit crashed observers, which constrain nothing. */
   crash(operation: number, classId: number): void {
     let index = this.#crashedIndex.get(classId)
     if (index === undefined) {
@@ -120,7 +130,7 @@ export class JustInTime {
     this.#conditional = this.#crashedClass.map((classId) => [...unconditional.keys()].filter((other) => unconditional[other] === classId))
   }
 
-  /** Whether operations that never return may still happen. */
+  /** Whether any crashed operation has been added. */
   get hasCrashed(): boolean {
     return this.#crashedClass.length > 0
   }
@@ -130,8 +140,8 @@ export class JustInTime {
   }
 
   /**
-   * A return. `paused` when more than `limit` steps were needed: call `resume` to go on.
-   * @param isOptional it need not have happened
+   * Processes a return. If it needs more than `limit` steps, returns `paused`, and the caller must call `resume` before the next event.
+   * @param isOptional whether the operation may have had no effect
    */
   return(slot: number, limit: number, isOptional = false): StreamStatus {
     this.#returning = slot
@@ -143,7 +153,7 @@ export class JustInTime {
     return this.resume(limit)
   }
 
-  /** What need not do anything for the operation that returns. */
+  /** Copies to `#next` the configurations that already allow the return, because the operation is linearized, free or optional. */
   #keepAll(slot: number): void {
     const { count, stride, freeColumn, freeWords } = this.#current
     const word = slot >> 5
@@ -177,7 +187,7 @@ export class JustInTime {
     return 'done'
   }
 
-  /** States that were possible before the return that is being worked on. */
+  /** Returns the possible states. During a paused or stuck return, these are the states from before that return. */
   possibleStates(): number[] {
     const { rows, stride } = this.#current
     const found = new Set<number>()
@@ -189,7 +199,7 @@ export class JustInTime {
     return [...found]
   }
 
-  /** A linearization of all that has returned; the longest of those at hand. */
+  /** Returns a linearization of the operations that have returned: the longest among the first 1,000 configurations. */
   longest(): number[] {
     const { rows, stride, count } = this.#current
     let best = Paths.root
@@ -204,7 +214,7 @@ export class JustInTime {
     return inOrder(this.#paths.list(best))
   }
 
-  /** Moves to another machine, between two events: its numbers of states and classes replace those of the one before. */
+  /** Switches to another machine, translating all state and class IDs. Call it only between events. */
   migrate(machine: SpecMachine): void {
     const before = this.#machine
     const classOf = (classId: number): number => machine.classId(before.exemplar(classId))
@@ -226,7 +236,7 @@ export class JustInTime {
     }
   }
 
-  /** Linearizes an observer wherever it is legal. */
+  /** Linearizes a new observer in every configuration in which it is legal. */
   #observe(slot: number, classId: number): void {
     const { rows, stride, count } = this.#current
     const word = maskColumn + (slot >> 5)
@@ -252,14 +262,14 @@ export class JustInTime {
     this.#next.rows[index * stride + pathColumn] = this.#paths.add(row[pathColumn] as number, 4 * operation + overwritten)
   }
 
-  /** The slot of what has returned may be used again. */
+  /** Clears the returning operation's bits in `row`, so that its slot can be reused. */
   #forget(row: Int32Array, word: number, bit: number): void {
     const { freeColumn, freeWords } = this.#current
     row[maskColumn + word] = (row[maskColumn + word] as number) & ~bit
     if (freeWords > 0) row[freeColumn + word] = (row[freeColumn + word] as number) & ~bit
   }
 
-  /** Whether an open operation that is not linearized can no longer be. */
+  /** Whether `state` rules out, now and in every later state, some pending operation that is not linearized. */
   #missesSome(row: Int32Array, state: number): boolean {
     const isMissed = (slot: number): boolean =>
       ((row[maskColumn + (slot >> 5)] as number) & (1 << (slot & 31))) === 0 &&
@@ -267,14 +277,14 @@ export class JustInTime {
     return this.#openMutators.some(isMissed) || this.#openObservers.some(isMissed)
   }
 
-  /** Linearizes one more open or crashed operation, in every way. */
+  /** Generates the successors of a configuration, each of which linearizes one more pending or crashed mutator. */
   #expand(offset: number, word: number, bit: number): void {
     const { words } = this.#current
     const state = this.#current.rows[offset + stateColumn] as number
     const round = this.#machine.newRound()
     const isBlind = this.#onlyBlindWrites()
     for (const slot of this.#openMutators) {
-      // Rows may move when the set grows.
+      // Read `rows` again on each iteration, because an insertion may reallocate it.
       const linearized = (this.#current.rows[offset + maskColumn + (slot >> 5)] as number) & (1 << (slot & 31))
       const classId = this.#slotClass[slot] as number
       if (linearized || this.#machine.mark(classId, round)) continue
@@ -294,8 +304,8 @@ export class JustInTime {
   }
 
   /**
-   * Whether what returns, and all that can be linearized before it, are blind writes. One that is linearized before it without
-   * making an observer legal would be free after it just as well.
+   * Whether the returning operation and all other available mutators are blind writes. Another write is then worth linearizing first only
+   * if it makes an observer legal, because it becomes free anyway.
    */
   #onlyBlindWrites(): boolean {
     if (this.#current.freeWords === 0 || this.#crashedClass.length > 0) return false
@@ -323,7 +333,7 @@ export class JustInTime {
 
   #reach(offset: number, state: number, classId: number, slot: number, crashed: number, word: number, bit: number): void {
     const { rows, stride, words } = this.#current
-    // A crashed operation that changes nothing need not have happened.
+    // A crashed operation that changes nothing is better left unused.
     if (crashed >= 0 && state === rows[offset + stateColumn]) return
     const row = this.#scratch
     for (let c = 0; c < stride; c++) row[c] = rows[offset + c] as number
@@ -355,13 +365,13 @@ export class JustInTime {
     set.rows[index * stride + pathColumn] = end
   }
 
-  /** After a blind write, every other open one that is not linearized is free. */
+  /** Marks every pending, unlinearized blind write as free. Called after a blind write is linearized. */
   #freeOthers(row: Int32Array): void {
     const { words, freeColumn } = this.#current
     for (let w = 0; w < words; w++) row[freeColumn + w] = (this.#overwriting[w] as number) & ~(row[maskColumn + w] as number)
   }
 
-  /** Ends the work on a return: the configurations that explain it are the current ones. */
+  /** Finishes a return: makes `#next` the current set and releases the slot. */
   #close(slot: number): void {
     const kept = this.#next
     this.#next = this.#current
@@ -371,7 +381,7 @@ export class JustInTime {
     this.#free.push(slot)
     const open = this.#machine.observes(this.#slotClass[slot] as number) ? this.#openObservers : this.#openMutators
     open.splice(open.indexOf(slot), 1)
-    // A bit that no row has set may change its meaning.
+    // No row has this bit set any more, so changing the masks does not affect any hash.
     setBit(this.#mutators, slot, false)
     setBit(this.#overwriting, slot, false)
     if (this.#paths.isFull) this.#collect()
