@@ -1,7 +1,10 @@
-/** Linearizations as a tree of nodes from the leaves to the root: each node an operation and the node before it. */
+/**
+ * Stores partial linearizations as a tree with parent pointers, so that configurations share their common prefixes. A path is identified by
+ * its last node. Each node holds an entry: four times the operation's index, plus a tag.
+ */
 import { extended } from '../../core/growing-array.ts'
 
-/** What an entry of a path says, in its two lowest bits: an operation, a blind write, or one that came before the last blind write. */
+/** The tags of an entry: an ordinary operation, a blind write, or a free write that belongs just before the preceding blind write. */
 export const plain = 0
 export const blind = 1
 export const overwritten = 2
@@ -13,11 +16,11 @@ export class Paths {
   #parents: Int32Array = new Int32Array(64)
   #count = 1
   #limit = 1 << 16
-  /** Operations that every live path begins with, and that the tree no longer holds. */
+  /** The prefix common to all live paths, which `compact` has moved out of the tree. */
   readonly #settled: number[] = []
   readonly #isKept: boolean
 
-  /** @param isKept whether linearizations are recorded at all */
+  /** @param isRecording if false, nothing is stored and every path is `root` */
   constructor(isKept: boolean) {
     this.#isKept = isKept
   }
@@ -39,14 +42,14 @@ export class Paths {
     return this.#count >= this.#limit
   }
 
-  /** How many operations of a path the tree still holds: what all paths begin with is not counted. */
+  /** Returns the length of a path, excluding the common prefix that was moved out of the tree. */
   length(node: number): number {
     let length = 0
     for (let at = node; at !== Paths.root; at = this.#parents[at] as number) length++
     return length
   }
 
-  /** The operations from the first to that of a node. */
+  /** Returns all entries of the path that ends at `node`, in order. */
   list(node: number): number[] {
     const found: number[] = []
     for (let at = node; at !== Paths.root; at = this.#parents[at] as number) found.push(this.#operations[at] as number)
@@ -54,7 +57,7 @@ export class Paths {
     return this.#settled.concat(found)
   }
 
-  /** Forgets what no live path has, and settles what all of them begin with; answers the new names of the live ends. */
+  /** Discards the nodes that are on no live path and moves the common prefix out of the tree. Returns the new ID of each node in `live`. */
   collect(live: readonly number[]): Map<number, number> {
     const used = new Uint8Array(this.#count)
     const children = new Int32Array(this.#count)
@@ -72,7 +75,7 @@ export class Paths {
     for (let node = 1; node < this.#count; node++) {
       if (used[node] === 0) continue
       const parent = this.#parents[node] as number
-      // Parents come before their children, so the trunk grows in this one pass.
+      // Parents have lower IDs than their children, so one pass finds the whole common prefix.
       if (parent === trunk && children[trunk] === 1 && !ends.has(trunk)) {
         this.#settled.push(this.#operations[node] as number)
         trunk = node
@@ -94,7 +97,7 @@ export class Paths {
   }
 }
 
-/** The operations of a path, with those that were overwritten at once where they belong: before the last blind write that comes before. */
+/** Converts path entries to operation indexes, moving each overwritten write to just before the preceding blind write. */
 export function inOrder(path: readonly number[]): number[] {
   const reversed: number[] = []
   let waiting: number[] = []

@@ -1,15 +1,16 @@
-/** Looks for a read that no updates explain, whichever of those that may have happened before it did: see sums.ts. */
+/** Refutes a history of additive updates by finding a read that no subset of the possible updates sums to. See sums.ts. */
 import type { Budget } from '../../core/budget.ts'
 import type { CounterRead, CounterUpdate } from './sums-order.ts'
 
-/** Products of larger numbers with the weights would lose digits. */
+/** Above this magnitude, weighted sums could lose precision. */
 const numbersMax = 1e9
 
 /**
- * The first read to return that cannot be explained by itself; null: none is found.
- * @param start what the object holds at first; null: nobody knows, and reads are compared with the first that returned
- * @param reads in the order in which they return
- * @param sumsMax of half of the updates that may or may not have happened; where there are more, nobody tells
+ * Returns the first read that no subset of its concurrent and crashed updates explains, or null if none is found. Solves each subset-sum
+ * problem by meeting in the middle.
+ * @param start the initial numbers. If null, they are unknown and reads are compared with the first read.
+ * @param reads in return order
+ * @param maxSums the number of distinct sums in either half at which to give up
  */
 export function contradictingRead(
   start: readonly number[] | null,
@@ -24,7 +25,7 @@ export function contradictingRead(
   const isExact = ({ numbers }: Pick<CounterRead, 'numbers'>): boolean =>
     numbers.reduce((sum, number) => sum + Math.abs(number), moved) < numbersMax
   if (!isExact({ numbers: first }) || !reads.every(isExact)) return null
-  // One number stands for all of a read: where two differ, so do the reads.
+  // Hash each vector to a weighted sum. Different sums imply different vectors, so a collision can only hide a violation.
   const weight = (column: number): number => 1 + ((column * 736_879) % 1_000_003)
   const sumOf = (numbers: readonly number[]): number => numbers.reduce((sum, number, column) => sum + number * weight(column), 0)
   const weighed = updates.map(({ operation, amounts }) => ({

@@ -1,9 +1,9 @@
-/** Which presences together leave no moment of an interval free. */
+/** Greedy interval covering, used to prove that a container was non-empty throughout an operation. */
 import { at, orderBy } from './positions.ts'
 
 /**
- * The fewest of the open intervals (low, high) that together hold all positions of [from, to], for the indices that may be
- * used; empty where they do not.
+ * Returns the indexes of the fewest open intervals (low, high) that cover [from, to], among those that `mayUse` accepts. Returns an empty
+ * list if there is no cover.
  */
 export function cover(
   [from, to]: readonly [from: number, to: number],

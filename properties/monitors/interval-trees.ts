@@ -1,25 +1,26 @@
-/** Two segment trees of the stack's monitor: how many intervals hold each position, and which intervals hold a position. */
+/** The two segment trees of the stack monitor: one counts the intervals that cover each position, the other answers stabbing queries. */
 import { at, orderBy } from './positions.ts'
 
-/** Larger than any count: what has been served never comes again. */
+/** A count above any real one, which stops a position from being reported again. */
 const served = 2 ** 29
 
 /**
- * How many of the given intervals hold each position, as intervals leave. Positions are served in two stages: when at most
- * one interval is left, with its index, and when none is.
+ * Counts the intervals that cover each position while intervals are removed. `next` reports each position once when no interval covers it.
+ * With `withOwners`, it also reports it once before that if exactly one does. To achieve this, the count of a position in that first stage
+ * is stored minus one.
  */
 export class PositionCounts {
   readonly #leaves: number
-  /** Of a node: the least count below it, and what was added to all of it; at a leaf both are in the first. */
+  /** The minimum count in each node's subtree. It includes `#added`, the amount added to the whole subtree. */
   readonly #least: Int32Array
   readonly #added: Int32Array
-  /** The exclusive or of the indices of the intervals that hold all of a node: of a single one, its index. */
+  /** The XOR of the interval indexes stored at each node. If only one interval covers a leaf, the XOR along its path is that index. */
   readonly #indices: Int32Array
   readonly #stage: Uint8Array
   readonly #low: Int32Array
   readonly #high: Int32Array
 
-  /** The open intervals (low, high) among positions 0..size-1; those for which there is none, with low >= high, hold nothing. */
+  /** Counts the open intervals (low, high) over positions 0 to `size - 1`. Intervals that contain no position are ignored. */
   constructor(low: Int32Array, high: Int32Array, size: number, withOwners: boolean) {
     let leaves = 1
     while (leaves < size) leaves *= 2
@@ -64,7 +65,10 @@ export class PositionCounts {
     this.#pullAbove(last + this.#leaves)
   }
 
-  /** The next position to be served, with the index of the only interval that holds it, or -1 where none does; `null`: no more. */
+  /**
+   * Returns the next position to report, with the index of the only interval that covers it, or -1 if none does. Returns `null` if there is
+   * no such position until more intervals are removed.
+   */
   next(): { readonly position: number; readonly owner: number } | null {
     if (at(this.#least, 1) > 0) return null
     let node = 1
@@ -97,17 +101,17 @@ export class PositionCounts {
   }
 }
 
-/** Closed intervals in groups, each found at most once by a position that it holds. */
+/** Closed intervals in groups. A stabbing query removes and returns one interval of a group that contains a given position. */
 export class WaitingIntervals {
   readonly #leaves: number
-  /** Of a node: the last end among the intervals below it that still wait. */
+  /** The latest end among the remaining intervals in each node's subtree. */
   readonly #last: Int32Array
-  /** The intervals, ordered by group and then by begin. */
+  /** The interval indexes, sorted by group and then by start. */
   readonly #order: Int32Array
   readonly #begin: Int32Array
   readonly #groupStart: Int32Array
 
-  /** Groups are numbers below `groups`; an interval in no group has the number -1 and is not looked for. */
+  /** Group numbers are below `groups`. An interval with group -1 is never returned. */
   constructor(intervals: { group: Int32Array; begin: Int32Array; finish: Int32Array }, groups: number, end: number) {
     const { group, begin, finish } = intervals
     const byBegin = orderBy(begin, end)
@@ -129,7 +133,7 @@ export class WaitingIntervals {
     for (let node = leaves - 1; node > 0; node--) this.#pull(node)
   }
 
-  /** Takes an interval of the group that holds the position; -1: none waits. */
+  /** Removes an interval of the group that contains the position, and returns its index, or -1 if there is none. */
   take(group: number, position: number): number {
     const place = this.#firstEndingFrom(at(this.#groupStart, group + 1), position)
     if (place >= at(this.#groupStart, group + 2) || at(this.#begin, place) > position) return -1
@@ -138,7 +142,7 @@ export class WaitingIntervals {
     return at(this.#order, place)
   }
 
-  /** The first place, from one on, of an interval that ends at the position or later. */
+  /** Returns the first index in `#order`, at or after `from`, of a remaining interval that ends at or after `position`. */
   #firstEndingFrom(from: number, position: number): number {
     if (from >= this.#order.length) return this.#order.length
     let node = from + this.#leaves

@@ -1,11 +1,8 @@
-/**
- * Positions on the time line of a history: calls and returns numbered from 0 without gaps, and which positions are still
- * free where presences of values forbid some of them.
- */
+/** Utilities for the dense timeline of a history: coordinate compression, counting sort, and a set of free positions. */
 
 /**
- * Renumbers positions in place: equal ones alike, from 0 without gaps, and `Infinity` as the number after all others, which
- * is returned.
+ * Replaces each position with its rank among the distinct finite positions, in place. `Infinity` becomes the number of those positions,
+ * which is also returned.
  */
 export function rank(...positions: readonly Float64Array[]): number {
   let low = Number.POSITIVE_INFINITY
@@ -26,7 +23,7 @@ export function rank(...positions: readonly Float64Array[]): number {
   return high - low <= 16 * size + 64 ? rankDense(positions, low, high) : rankSparse(positions, size)
 }
 
-/** Stable: the indices of the keys, which are integers in 0..limit, by ascending key. */
+/** Returns the indexes of `keys` in ascending key order, by a stable counting sort. Keys must be integers from 0 to `limit`. */
 export function orderBy(keys: ArrayLike<number>, limit: number): Int32Array {
   const starts = new Int32Array(limit + 2)
   for (let i = 0; i < keys.length; i++) starts[at(keys, i) + 1] = at(starts, at(keys, i) + 1) + 1
@@ -41,7 +38,9 @@ export function orderBy(keys: ArrayLike<number>, limit: number): Int32Array {
   return order
 }
 
-/** The indices, in order, that each number below `size` has in a list of such numbers. */
+/**
+ * Groups the indexes of `list` by their value, which must be below `size`. Returns a function that looks up a value's indexes, in order.
+ */
 export function groupsOf(list: Int32Array, size: number): (number: number) => Int32Array {
   const order = orderBy(list, size)
   const starts = new Int32Array(size + 2)
@@ -50,9 +49,9 @@ export function groupsOf(list: Int32Array, size: number): (number: number) => In
   return (number) => order.subarray(at(starts, number), at(starts, number + 1))
 }
 
-/** Positions 0..size-1, of which open intervals are taken away; the nearest free ones are found in nearly constant time. */
+/** A set of the positions 0 to `size - 1`, with removal and nearest-neighbour queries in nearly constant amortized time. */
 export class FreePositions {
-  /** Parent links of a union-find forest to the right and to the left; shifted by one for the sentinel at -1. */
+  /** Union-find parents towards the next and the previous free position. Indexes are offset by one, for the sentinel at -1. */
   readonly #right: Int32Array
   readonly #left: Int32Array
 
@@ -61,7 +60,7 @@ export class FreePositions {
     this.#left = Int32Array.from({ length: size + 2 }, (_, i) => i)
   }
 
-  /** Takes the positions strictly between the two. */
+  /** Removes the positions strictly between `low` and `high`. */
   takeBetween(low: number, high: number): void {
     for (let p = this.atOrAfter(low + 1); p < high; p = this.atOrAfter(p + 1)) this.take(p)
   }
@@ -71,18 +70,18 @@ export class FreePositions {
     this.#left[position + 1] = position
   }
 
-  /** The first free position from here on; at least `size` where there is none. */
+  /** Returns the first free position at or after `position`, or `size` if there is none. */
   atOrAfter(position: number): number {
     return root(this.#right, position + 1) - 1
   }
 
-  /** The last free position up to here; -1 where there is none. */
+  /** Returns the last free position at or before `position`, or -1 if there is none. */
   atOrBefore(position: number): number {
     return root(this.#left, position + 1) - 1
   }
 }
 
-/** Reads an index that is known to be inside. */
+/** Reads an element whose index is known to be in bounds. */
 export function at(list: ArrayLike<number>, index: number): number {
   return list[index] as number
 }

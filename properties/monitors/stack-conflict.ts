@@ -1,14 +1,14 @@
-/** From the values of a stack of which none can be at the bottom, a few of which already none can. */
+/** Finds a small conflict among the stuck values of a stack history: those of which none can be at the bottom. */
 import { firstWhere } from '../../core/bisect.ts'
 import type { ContainerTable } from './container-table.ts'
 import { at, groupsOf, orderBy } from './positions.ts'
 
-/** From how many values the search for a small conflict starts. */
+/** The approximate number of start values to sample. */
 const startsMax = 24
 
 /**
- * Values each of which has an operation at no moment of which the others leave the stack to it; closed, so that they are
- * violated by themselves. The smallest such set found from some starts.
+ * Returns a small set of values in which each has an operation whose interval is covered by the critical intervals of the others. Such a
+ * set is not linearizable by itself.
  */
 export function blockedValues(table: ContainerTable, stuck: Int32Array): readonly number[] {
   const blockers = blockersAmong(table, stuck)
@@ -18,7 +18,7 @@ export function blockedValues(table: ContainerTable, stuck: Int32Array): readonl
   return best
 }
 
-/** The value, what blocks it, what blocks that, and so on; or the best set known, once this one is no smaller. */
+/** Returns the transitive closure of `start` under `blockers`, or `best` if the closure is no smaller. */
 function closure(start: number, blockers: (value: number) => readonly number[], best: readonly number[]): readonly number[] {
   const found = new Set([start])
   for (const value of found) {
@@ -28,7 +28,7 @@ function closure(start: number, blockers: (value: number) => readonly number[], 
   return [...found]
 }
 
-/** Of a stuck value: the fewest others that together block one of its operations. */
+/** Returns a function that maps a stuck value to the fewest other values whose critical intervals cover one of its operations. */
 function blockersAmong(table: ContainerTable, stuck: Int32Array): (value: number) => readonly number[] {
   const { end, insertCall, insertReturn, removeCall, removeReturn, observers, observed } = table
   const byLow = orderBy(
@@ -36,7 +36,7 @@ function blockersAmong(table: ContainerTable, stuck: Int32Array): (value: number
     end,
   ).map((i) => at(stuck, i))
   const lows = byLow.map((value) => at(insertReturn, value))
-  // The last to end, and the second to last, among those that begin up to each place.
+  // For each prefix of `byLow`, the two values whose critical intervals end last.
   const first = new Int32Array(byLow.length)
   const second = new Int32Array(byLow.length)
   let [one, two] = [-1, -1]
@@ -68,7 +68,7 @@ function blockersAmong(table: ContainerTable, stuck: Int32Array): (value: number
   }
 }
 
-/** The last index whose entry is below the bound; -1 where there is none. */
+/** Returns the index of the last entry below `bound`, or -1. */
 function lastBelow(sorted: Int32Array, bound: number): number {
   return firstWhere(0, sorted.length, (i) => at(sorted, i) >= bound) - 1
 }
