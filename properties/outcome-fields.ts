@@ -12,7 +12,7 @@ export type OutcomeSignal =
   | 'missing'
   /** The client stopped waiting, so the operation may have taken effect. */
   | 'timeout'
-  /** The request did not reach the object, so the failure says nothing about its state. */
+  /** The request did not reach the object, so the failure reveals nothing about its state. */
   | 'unavailable'
   /** The object rejected the request because of its state, as in a failed comparison. */
   | 'conflict'
@@ -157,7 +157,7 @@ const precedence: readonly OutcomeSignal[] = [
 ]
 
 export function selectDecisive(fields: readonly OutcomeField[]): OutcomeField | null {
-  // A failed operation leaves `found` false too, so only a status or an error can say that the key is missing despite another error.
+  // A failed operation leaves `found` false too, so "missing" outranks another error only if it comes from a status or error field.
   const rank = ({ name, signal }: OutcomeField): number =>
     signal === 'missing' && /^(?:error|status)$/.test(kindOfField(name) ?? '') ? 1.5 : precedence.indexOf(signal)
   return fields.reduce<OutcomeField | null>((best, field) => (best === null || rank(field) < rank(best) ? field : best), null)

@@ -1,4 +1,4 @@
-/** What the functions of a specification say, read strictly: an outcome that lacks its `returns` by mistake would allow every result. */
+/** Validates the outcomes that a specification returns. Validation is strict, because a misspelled `returns` would allow every result. */
 import { thrownText } from '../core/errors.ts'
 import { HistoryError } from '../core/history-error.ts'
 import { suggest } from '../core/names.ts'
@@ -8,8 +8,8 @@ import type { Outcome, Spec } from './spec.ts'
 const fields: Readonly<Record<keyof Outcome, true>> = { state: true, returns: true, completes: true, because: true }
 
 /**
- * The outcomes that an operation has given, or why it cannot happen.
- * @throws HistoryError `specification` for what is no outcome
+ * Normalizes the return value of a specification's operation to a list of outcomes, or to the reason why the operation is illegal.
+ * @throws HistoryError `specification` if an outcome is malformed
  */
 export function outcomesOf(given: unknown, f: string, spec: Spec): readonly Outcome[] | string {
   if (typeof given === 'string') return given
@@ -40,8 +40,8 @@ function faultOf(outcome: unknown): string | null {
 }
 
 /**
- * Whether an outcome allows what was returned.
- * @throws HistoryError `specification` for a test that does not answer
+ * Whether the outcome allows the recorded result.
+ * @throws HistoryError `specification` if the `returns` predicate throws or does not return a truth value
  */
 export function allows({ returns }: Outcome, output: Value, f: string, spec: Spec): boolean {
   if (returns === undefined) return true
@@ -56,7 +56,7 @@ export function allows({ returns }: Outcome, output: Value, f: string, spec: Spe
   }
   if (answer === undefined) throw refuse('gives nothing')
   if (typeof (answer as Partial<PromiseLike<unknown>> | null)?.then === 'function') throw refuse('gives a promise')
-  // These would always be true, also where they say what is wrong.
+  // These values are always truthy, even if they describe a mismatch.
   if (typeof answer === 'function' || (Boolean(answer) && ['object', 'string'].includes(typeof answer)))
     throw refuse(`gives ${typeof answer === 'string' ? 'a sentence' : 'no truth value'}`)
   return Boolean(answer)

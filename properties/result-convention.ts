@@ -1,6 +1,6 @@
 /**
- * Decides whether a result that equals its argument is an echo, as Jepsen records it, or a real result. The answer is the same for
- * the whole history: if it were chosen per operation, a counter that returns 1 for every `add 1` would pass.
+ * Decides whether a result that equals its argument is an echo, as Jepsen records it, or a real result. One convention applies to the whole
+ * history. If it were chosen per operation, a counter that returns 1 for every `add 1` would pass.
  */
 import { HistoryError } from '../core/history-error.ts'
 import { equal, showValue, type Value } from '../core/value.ts'

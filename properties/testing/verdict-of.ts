@@ -1,10 +1,12 @@
-/** The verdict on a history that is written down in one line. */
+/** Helpers for asserting the verdict of a one-line history. */
 import type { Value } from '../../core/value.ts'
 import type { Spec } from '../spec.ts'
 import { judge } from '../verify.ts'
 import { recorded } from './recorded.ts'
 
-/** Judges a history such as `0 write 1, 0 ok, 0 read, 0 ok 1` by the general search and, where there is one, by a monitor: both agree. */
+/**
+ * Returns the verdict for a history such as `0 write 1, 0 ok, 0 read, 0 ok 1`, or describes the mismatch if search and monitor disagree.
+ */
 export function verdictOf<S extends Value>(spec: Spec<S>, text: string, initial?: Value): string {
   const from = initial === undefined ? {} : { initial }
   const { verdict } = judge(recorded(text), spec, { ...from, algorithm: 'general' })
@@ -12,13 +14,13 @@ export function verdictOf<S extends Value>(spec: Spec<S>, text: string, initial?
   return automatic === verdict ? verdict : `${verdict} in general, ${automatic} by a monitor`
 }
 
-/** Operations of one client, one after the other: `write 1; read = 1; cas [1,2] fails; read ?; write 3 crashes`. */
+/** Expands a sequential history such as `write 1; read = 1; cas [1,2] fails; read ?; write 3 crashes` to the one-line notation. */
 export function sequenceOf(text: string): string {
   return text
     .split('; ')
     .map((operation, i) => {
       const [, call = '', end = ''] = /^(.*?)( = .*| fails| \?| crashes)?$/.exec(operation) ?? []
-      // A client that crashed is followed by another.
+      // Each crash starts a new process.
       const process = text
         .split('; ')
         .slice(0, i)

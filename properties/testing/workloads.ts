@@ -1,4 +1,4 @@
-/** For every specification: what clients do, and the contradictions that are planted among it. */
+/** A workload for each specification: the calls of the background clients, and the scripts that plant violations. */
 import type { Value } from '../../core/value.ts'
 import { defineSpec, type Spec } from '../spec.ts'
 import { etcdRequests } from '../specs/etcd.ts'
@@ -35,7 +35,7 @@ function real(f: string, input: Value = null, client: 0 | 1 = 0): Step {
   return { call: [f, input], client }
 }
 
-/** An operation that is said to have returned a value, or what comes of looking at the true state. */
+/** A step with a forged result: a constant, or a function of the object's true state. */
 function made(f: string, input: Value, output: Value | ((state: Value) => Value), client: 0 | 1 = 0): Step {
   return { call: [f, input], client, says: ({ state }) => ({ output: typeof output === 'function' ? output(state) : output }) }
 }
@@ -46,7 +46,7 @@ function of<S extends Value>(spec: Spec<S>, settings: Settings): Workload {
   return { name: spec.name, ...settings, spec: spec as unknown as Spec }
 }
 
-/** Any of its elements comes out: nondeterministic. */
+/** A nondeterministic specification: `take` may return any element. */
 const bag = defineSpec<readonly number[]>({
   name: 'bag',
   initial: [],
@@ -65,7 +65,7 @@ const registerScripts = {
   'a read that goes back': [real('write', u1), real('write', u2), made('read', null, u2, 1), made('read', null, u1, 1)],
 }
 
-/** The elements that come out of a container in an order that it cannot have. */
+/** Scripts that violate a container. `order` is an illegal order in which to remove the two inserted elements. */
 function containerScripts(put: string, take: string, order: readonly [number, number]): Workload['scripts'] {
   const [first, second] = order
   return {
@@ -411,5 +411,5 @@ export const workloads: readonly Workload[] = [
   }),
 ]
 
-/** Those of which it does not matter at what times operations began and ended. */
+/** The workloads whose specifications do not use timestamps. */
 export const untimed: readonly Workload[] = workloads.filter(({ spec }) => spec.name !== lease.name)
