@@ -11,11 +11,10 @@ import { Consumer, type JobResult, type JobService } from '../jobs/consumer.ts'
 import { fitThreads, usableCores } from '../jobs/cores.ts'
 import { isolatedCapacity, needsIsolation, runIsolated } from '../jobs/isolated-check.ts'
 import { requestIn } from '../jobs/job-options.ts'
+import { runInThread } from '../jobs/job-runner.ts'
 import { type CheckOutcome, verdictOf } from '../jobs/outcome.ts'
-import type { Failed } from '../jobs/queue.ts'
 import { RunningJobs } from '../jobs/running-jobs.ts'
 import { takeSnapshot } from '../jobs/snapshot.ts'
-import { TaskThread, type WorkerTask } from '../jobs/task-thread.ts'
 import type { WorkerSource } from '../jobs/worker-source.ts'
 import { silentProgress } from '../output/progress.ts'
 import { type CheckRequest, reproduceCommand } from '../output/reproduce.ts'
@@ -95,11 +94,6 @@ async function loadInThread(name: string): Promise<WorkerSource> {
   const source = (await runInThread<WorkerSource>({ source: name }, new AbortController().signal)) ?? { failed: 'cannot be loaded' }
   if (!('failed' in source)) return source
   throw new UserError('bad-file', source.failed.startsWith('ended without') ? `${name}: ${source.failed}` : source.failed)
-}
-
-async function runInThread<Result>(task: WorkerTask, signal: AbortSignal): Promise<Result | Failed | null> {
-  const thread = new TaskThread(signal)
-  return thread.run<Result>(task).finally(() => thread.end())
 }
 
 /** @param totalSlots how many jobs the worker runs at a time, of all kinds */

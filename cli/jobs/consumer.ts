@@ -12,10 +12,10 @@ import type { Io } from '../io.ts'
 import type { Edition } from '../loading/source-digests.ts'
 import { packageBuild } from '../package.ts'
 import { isPermissionError, isServerError, type OutageMonitor, type QueueConnection } from './connection.ts'
+import { runInThread } from './job-runner.ts'
 import { Channel, describeMismatch, type Failed, type JobData, type SubmitterPeer, triesMax } from './queue.ts'
 import type { RunningJobs } from './running-jobs.ts'
 import { type FileSnapshot, hasChanged, type WithLateFiles } from './snapshot.ts'
-import { TaskThread } from './task-thread.ts'
 import type { WorkerSource } from './worker-source.ts'
 
 export interface JobResult {
@@ -347,9 +347,7 @@ export class Consumer {
     const { name, topic } = this.#service
     this.#isReloading = true
     // This thread has cached the old modules.
-    const thread = new TaskThread(this.#context.signal)
-    const source = await thread.run<WorkerSource>({ source: name })
-    await thread.end()
+    const source = await runInThread<WorkerSource>({ source: name }, this.#context.signal)
     this.#isReloading = false
     if (source === null) return
     if ('failed' in source) {

@@ -6,6 +6,7 @@ import type { Io } from '../io.ts'
 import { loadModel } from '../loading/load-model.ts'
 import { differences, editionOf } from '../loading/source-digests.ts'
 import type { CheckRequest } from '../output/reproduce.ts'
+import type { JobRunner } from './job-runner.ts'
 import type { Failed } from './queue.ts'
 import { digestLateFiles, type WithLateFiles } from './snapshot.ts'
 import type { CheckTask } from './task-thread.ts'
@@ -18,12 +19,8 @@ export interface Checked {
   readonly outcome: CheckOutcome
 }
 
-/** Runs many checks, and tells of each when it is done. */
-export interface Runner {
-  run(requests: readonly CheckRequest[], signal: AbortSignal, done: (index: number, outcome: CheckOutcome) => void): Promise<void>
-  /** To be called after the last run, also if it throws. */
-  end?(): Promise<void>
-}
+/** Runs the checks of a sweep or a table, on local threads or on a queue. */
+export type Runner = JobRunner<CheckRequest, CheckOutcome>
 
 /** Where there is no result, nothing is known. */
 export function verdictOf(outcome: CheckOutcome): Verdict {

@@ -16,8 +16,8 @@ import type { ProgressLine } from '../output/progress.ts'
 import type { CheckRequest } from '../output/reproduce.ts'
 import { fitThreads } from './cores.ts'
 import { askedOf } from './job-options.ts'
+import { reportFallback, ThreadRunner } from './job-runner.ts'
 import type { WalkTask } from './task-thread.ts'
-import { aloneText, TaskThread } from './task-thread.ts'
 
 const now = (): number => performance.timeOrigin + performance.now()
 const [next, end] = [0, 1]
@@ -48,28 +48,30 @@ export async function walkTogether(
   }, 100)
   // Not the signal: they end by themselves soon after an interrupt, and have something to show then.
   const needless = new AbortController()
-  const threads = Array.from({ length: fitThreads(Math.min(workers, count) - 1, io) }, () => new TaskThread(needless.signal))
+  const threadCount = fitThreads(Math.min(workers, count) - 1, io)
+  const runner = new ThreadRunner<WalkTask, readonly WalkShare[]>(threadCount)
   const task: WalkTask = { walks: { ...askedOf(request), model: request.model }, turns, began }
   let failure: string | undefined
-  const others = threads.map(async (thread) => {
-    const shares = (await thread.run<readonly WalkShare[]>(task)) ?? []
-    if (!('failed' in shares)) return shares
-    failure ??= shares.failed
-    endAt(turns, Atomics.load(turns, next))
-    return []
+  const tasks = Array.from({ length: threadCount }, () => task)
+  const others = tasks.map((): readonly WalkShare[] => [])
+  const running = runner.run(tasks, needless.signal, (index, outcome) => {
+    if ('failed' in outcome) {
+      failure ??= outcome.failed
+      endAt(turns, Atomics.load(turns, next))
+    } else others[index] = outcome
   })
   try {
     const own = await inSlices(sharesOf(model, task), () => undefined)
     // Most counterexamples are found before the others have loaded the model.
     if (own[0]?.block === 0 && own[0].limit === null && Atomics.load(turns, end) === 1) needless.abort()
-    const shares = [own, ...(await Promise.all(others))]
+    await running
     progress.clear()
-    if (failure !== undefined) io.stderr.write(aloneText(failure))
-    return { threads: shares, ms: now() - began }
+    if (failure !== undefined) reportFallback(failure, io)
+    return { threads: [own, ...others], ms: now() - began }
   } finally {
     clearInterval(drawing)
     signal.removeEventListener('abort', stop)
-    await Promise.all(threads.map((thread) => thread.end()))
+    await runner.end()
   }
 }
 

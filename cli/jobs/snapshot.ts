@@ -1,7 +1,7 @@
 /** Detects files of a model that change while a command runs, or that differ between machines but are read only during a job. */
 import { existsSync, statSync } from 'node:fs'
 import { dirname, join, relative, resolve, sep } from 'node:path'
-import { partsOf } from '../loading/own-modules.ts'
+import { partsOf } from '../loading/import-graph.ts'
 import { differences, type Edition, editionOf } from '../loading/source-digests.ts'
 
 /** The files of a model or specification, and their digests at one moment. */

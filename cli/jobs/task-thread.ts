@@ -1,5 +1,4 @@
 /** A thread of this process, and the tasks that it takes. */
-import { setMaxListeners } from 'node:events'
 import { Worker } from 'node:worker_threads'
 import type { HistoryTask } from '../commands/verify/remote-job.ts'
 import type { Edition } from '../loading/source-digests.ts'
@@ -15,26 +14,12 @@ export interface CheckTask {
   readonly edition?: Edition
 }
 
-/** What is said where the model cannot be loaded twice, for example. */
-export function aloneText(failure: string): string {
-  return `going on with one thread, as another one failed: ${failure}\n`
-}
-
 /** A thread for one task at a time; another one takes its place if it ends. */
 export class TaskThread {
-  readonly #signal: AbortSignal
   #thread: Worker | null = null
 
-  /** @param signal ends the task that runs */
-  constructor(signal: AbortSignal) {
-    this.#signal = signal
-    // All threads listen to one signal, and Node warns of more than ten.
-    setMaxListeners(0, signal)
-  }
-
   /** What comes of a task; `null` where the signal has ended it. */
-  run<Result>(task: WorkerTask): Promise<Result | Failed | null> {
-    const signal = this.#signal
+  run<Result>(task: WorkerTask, signal: AbortSignal): Promise<Result | Failed | null> {
     if (signal.aborted) return Promise.resolve(null)
     this.#thread ??= new Worker(new URL('./thread.js', import.meta.url))
     const thread = this.#thread

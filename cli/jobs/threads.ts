@@ -6,9 +6,10 @@ import { loadModel } from '../loading/load-model.ts'
 import type { CheckRequest } from '../output/reproduce.ts'
 import { fitThreads } from './cores.ts'
 import { isolatedCapacity, needsIsolation, repeatIsolated } from './isolated-check.ts'
+import { ThreadRunner } from './job-runner.ts'
 import { type CheckOutcome, outcomeFor, type Runner } from './outcome.ts'
 import { type FileSnapshot, takeSnapshot } from './snapshot.ts'
-import { aloneText, TaskThread } from './task-thread.ts'
+import type { CheckTask } from './task-thread.ts'
 
 /**
  * @param count how many checks run at a time
@@ -16,42 +17,8 @@ import { aloneText, TaskThread } from './task-thread.ts'
  */
 export function threads(count: number, model: Model, io: Io): Runner {
   const ending = new AbortController()
-  let all: readonly TaskThread[] | undefined
-  const end = (): void => ending.abort()
-  const endThreads = (): Promise<unknown> => Promise.all((all ?? []).map((thread) => thread.end()))
-  let isMainThreadOnly = false
+  let pool: ThreadRunner<CheckTask, CheckOutcome> | undefined
   let snapshot: FileSnapshot | undefined
-
-  const runInThreads: Runner['run'] = async (requests, signal, done) => {
-    const waiting = [...requests.entries()]
-    let failure: string | undefined
-    const runAll = async (thread: TaskThread, load: string): Promise<void> => {
-      const loaded = await thread.run<{ readonly failed?: string }>({ load })
-      failure ??= loaded?.failed
-      if (loaded?.failed !== undefined) return
-      for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
-        const outcome = await thread.run<CheckOutcome>({ request: next[1] })
-        if (outcome === null) return
-        // Frees the thread's memory for the other checks.
-        if (needsIsolation(outcome)) await thread.end()
-        done(next[0], outcome)
-      }
-    }
-    signal.addEventListener('abort', end)
-    all ??= Array.from({ length: fitThreads(count, io) }, () => new TaskThread(ending.signal))
-    if (!isMainThreadOnly && !signal.aborted)
-      await Promise.all(all.slice(0, requests.length).map((thread, i) => runAll(thread, (requests[i] as CheckRequest).model)))
-    signal.removeEventListener('abort', end)
-    if (failure !== undefined && waiting.length > 0) {
-      isMainThreadOnly = true
-      io.stderr.write(aloneText(failure))
-    }
-    for (const [index, request] of waiting) {
-      const outcome = signal.aborted ? null : await outcomeFor(model, request, io, signal)
-      if (outcome === null || signal.aborted) return
-      done(index, outcome)
-    }
-  }
 
   return {
     async run(requests, signal, done) {
@@ -59,13 +26,22 @@ export function threads(count: number, model: Model, io: Io): Runner {
       if (first === undefined) return
       snapshot ??= takeSnapshot((await loadModel(first.model, io.cwd)).parts)
       const files = snapshot
+      pool ??= new ThreadRunner<CheckTask, CheckOutcome>(fitThreads(count, io), {
+        fallback: {
+          warmUp: ({ request }) => ({ load: request.model }),
+          runOnMainThread: ({ request }, stop) => outcomeFor(model, request, io, stop),
+          io,
+        },
+        needsRestart: needsIsolation,
+      })
+      const tasks = requests.map((request) => ({ request }))
       const outOfMemory: (readonly [index: number, outcome: CheckOutcome])[] = []
-      await runInThreads(requests, signal, (index, outcome) => {
+      await pool.run(tasks, signal, (index, outcome) => {
         if (needsIsolation(outcome)) outOfMemory.push([index, outcome])
         else done(index, outcome)
       })
       if (outOfMemory.length === 0) return
-      await endThreads()
+      await pool.releaseThreads()
       const stop = AbortSignal.any([signal, ending.signal])
       setMaxListeners(0, stop)
       const repeatAll = async (): Promise<void> => {
@@ -78,8 +54,8 @@ export function threads(count: number, model: Model, io: Io): Runner {
       await Promise.all(Array.from({ length: Math.min(count, isolatedCapacity(first)) }, repeatAll))
     },
     async end() {
-      end()
-      await endThreads()
+      ending.abort()
+      await pool?.end()
     },
   }
 }

@@ -8,8 +8,9 @@ import { isModel } from '../../checker/language/model.ts'
 import { UserError } from '../../core/errors.ts'
 import { suggest } from '../../core/names.ts'
 import { modelNamed, modelNames } from '../../models/by-name.ts'
+import { addImport, partsOf } from './import-graph.ts'
 import { loadFailure } from './load-failure.ts'
-import { addImport, partsOf, prepareLoading } from './own-modules.ts'
+import { prepareLoading } from './own-modules.ts'
 import { userFiles } from './user-files.ts'
 
 export interface LoadedModel {

@@ -6,8 +6,6 @@ import { fileURLToPath, pathToFileURL } from 'node:url'
 import { addImport, addResolvedImport, importPort, trackFileReads } from './import-graph.ts'
 import { type HookData, resolveRequest, resolveWith } from './model-hooks.ts'
 
-export { addImport, importedFiles, partsOf } from './import-graph.ts'
-
 const extension = import.meta.url.endsWith('.ts') ? 'ts' : 'js'
 const moduleOf = (path: string): string => new URL(`../../${path}.${extension}`, import.meta.url).href
 const ownModules: Readonly<Record<string, string>> = {

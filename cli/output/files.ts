@@ -6,7 +6,7 @@ import { fileChunks } from '../../histories/reading/file-chunks.ts'
 import { decodeText } from '../../io/text-file.ts'
 import { writeFileAtomically } from '../../io/whole-file.ts'
 import type { Io } from '../io.ts'
-import { importedFiles } from '../loading/own-modules.ts'
+import { importedFiles } from '../loading/import-graph.ts'
 
 /** The path by which a file that the user named is opened for reading. */
 export function inputPath(file: string, cwd: string): string {
