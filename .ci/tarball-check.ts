@@ -1,8 +1,8 @@
 /**
- * Installs the package from its tarball into an empty project, outside of this repository, and uses it there as people
- * do: the binary, the library from JavaScript, its types, a model of their own, and the examples. Leaves no files behind.
+ * Installs the package from its tarball into an empty project outside this repository, and tests it as a user would: the binary, the
+ * library from JavaScript, the type declarations, a custom model and the examples. Deletes its temporary files.
  *
- * Usage: tsx .ci/tarball-check.ts [FILE.tgz]; without a file it packs one.
+ * Usage: tsx .ci/tarball-check.ts [FILE.tgz]. Without an argument it runs `npm pack` first.
  */
 import { spawnSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
@@ -62,7 +62,7 @@ step('it holds the build, its sources, the manual, the examples and the licence,
     ].filter((file) => !files.includes(file)),
   )
   const sources = files.filter((file) => file.endsWith('.ts') && !/^(dist|examples)\//.test(file))
-  // The page of reports is bundled, from sources that no user needs.
+  // The report page ships as a bundle, without its sources.
   const built = files.filter((file) => /^dist\/.*\.js$/.test(file) && !file.startsWith('dist/reports/html/page/'))
   expectNone(
     'sources that were not built',
@@ -152,7 +152,7 @@ step('the binary runs the example nodes of Maelstrom, and finds the one that is 
   counterpoint(node('lin-kv-cached'), 1)
 })
 
-// Only now, so that all of the above has worked without them.
+// Install the optional peers last, so that the steps above prove that the package works without them.
 step('the examples install beside it', () => {
   const { devDependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { devDependencies: Record<string, string> }
   const own = examples.flatMap(({ name }) => neededBy(join(project, 'examples', name)))
@@ -194,7 +194,7 @@ function tsc(args: readonly string[]): void {
   run(join(root, 'node_modules/.bin/tsc'), args)
 }
 
-/** Runs a command, in the project unless told otherwise, and returns what it printed. */
+/** Runs a command and returns its stdout. Throws unless it exits with `status`. */
 function run(command: string, args: readonly string[], status = 0, cwd = project): string {
   const ended = spawnSync(command, args, { cwd, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] })
   if (ended.status === status) return ended.stdout
@@ -210,12 +210,13 @@ function expectEqual(what: string, actual: unknown, expected: unknown): void {
   if (actual !== expected) throw new Error(`${what}: ${String(expected)} is expected, and is ${String(actual)}`)
 }
 
-/** What a project depends on that is not installed where it is looked for. */
+/** Returns the names of the `devDependencies` of the project in `folder`. */
 function neededBy(folder: string): string[] {
   const { devDependencies } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as { devDependencies: Record<string, string> }
   return Object.keys(devDependencies)
 }
 
+/** Returns whether every source that a source map refers to exists. */
 function mapsToFiles(map: string): boolean {
   const { sources } = JSON.parse(readFileSync(map, 'utf8')) as { sources: readonly string[] }
   return sources.every((source) => existsSync(join(dirname(map), source)))

@@ -1,4 +1,4 @@
-/** What a script beside this file prints as JSON, in a process of its own, so that memory and warm-up are its own too. */
+/** Runs benchmark scripts in separate processes, so that runs share neither memory nor JIT warm-up. */
 import { execFile, execFileSync } from 'node:child_process'
 import { join, resolve } from 'node:path'
 import { promisify } from 'node:util'
@@ -7,13 +7,14 @@ const root = resolve(import.meta.dirname, '..')
 
 type ScriptArguments = readonly (string | number)[]
 
+/** Runs a script of this folder and returns its stdout, parsed as JSON. */
 export function child<Figures>(script: string, args: ScriptArguments): Figures {
   return JSON.parse(
     execFileSync(process.execPath, command(script, args), { cwd: root, encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] }),
   ) as Figures
 }
 
-/** The same while others run. */
+/** Like `runChild`, but asynchronous, so that several scripts can run at once. */
 export async function childLater<Figures>(script: string, args: ScriptArguments): Promise<Figures> {
   const { stdout } = await promisify(execFile)(process.execPath, command(script, args), { cwd: root })
   return JSON.parse(stdout) as Figures

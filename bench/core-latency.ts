@@ -1,6 +1,6 @@
 /**
- * Prints how many nanoseconds a word takes from one thread to another. The host of a virtual machine moves its cores about: where they share no cache,
- * this is several times as long.
+ * Prints the one-way latency between two threads in nanoseconds, measured by bouncing a shared word. A hypervisor can move virtual cores to
+ * physical cores that share no cache, which multiplies the latency.
  */
 import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'
@@ -16,7 +16,7 @@ for (let said = 0; said !== ${end}; said = Atomics.load(word, 0)) if (said === 1
 await once(new Worker(echo, { eval: true, execArgv: [], workerData: word }), 'message')
 const started = performance.now()
 let trips = 0
-// Looking at the clock takes as long as a trip.
+// Reading the clock costs as much as a round trip, so do it only every 256 trips.
 while (trips % 256 !== 0 || performance.now() - started < forMs) {
   Atomics.store(word, 0, 1)
   while (Atomics.load(word, 0) === 1);

@@ -1,4 +1,7 @@
-/** `npm run bench:estimates`: how often the range of states that progress shows has the final number in it, for the larger instances of all models. */
+/**
+ * `npm run bench:estimates`: measures how often the estimated range in the progress line contains the final state count, over the larger
+ * instances of all models.
+ */
 import { explore } from '../checker/index.ts'
 import { sampling } from '../checker/strategies/knuth-estimator.ts'
 import { clock } from '../core/clock.ts'
@@ -7,7 +10,7 @@ import { print } from './table.ts'
 
 const [smallest, largest] = [40_000, 5_000_000]
 
-// As if each search took hours: it tells of its progress as often as it can, and has the time for all random paths.
+// A fast fake clock simulates a long search: progress is reported at every opportunity, and sampling is never short of time.
 let time = 0
 clock.now = clock.wall = () => (time += 100)
 Object.assign(sampling, { after: 0, share: 1e6 })

@@ -1,4 +1,4 @@
-/** Raft with every action weakly fair and one property of whole executions: what deciding it costs beside exploring. */
+/** Raft with weak fairness on every action and one liveness property, to measure the overhead of liveness checking. */
 import type { Model } from 'counterpoint'
 import { raft } from 'counterpoint/models'
 import type { Action } from '../checker/language/actions.ts'

@@ -1,18 +1,18 @@
-/** Frames that a page draws while it is driven. */
+/** Measures the frame times of a browser page during simulated input. */
 import type { Page } from 'playwright-core'
 import { median } from './statistics.ts'
 
 export interface Frames {
   readonly what: string
-  /** How many frames. */
+  /** The number of frames measured. */
   readonly frames: number
-  /** From one to the next, in milliseconds. */
+  /** The median interval between frames. */
   readonly medianMs: number
   readonly p95Ms: number
   readonly worstMs: number
 }
 
-/** Runs in the page: text, since names that a loader would give its functions are not there. */
+/** Runs in the page. It is a string because the TypeScript loader adds naming helpers to functions, and the page lacks them. */
 const watch = `
   let last = 0
   const frame = (time) => {
@@ -23,14 +23,14 @@ const watch = `
   requestAnimationFrame(frame)
 `
 
-/** To be called once for a page. */
+/** Installs the frame recorder. Call it once per page, before `measureFrames`. */
 export async function watchFrames(page: Page): Promise<void> {
   await page.evaluate(watch)
 }
 
-/** The frames while something is done, which asks for more than one. */
+/** Returns the frame times while `drive` runs. Throws if the page draws fewer than two frames. */
 export async function framesOf(page: Page, what: string, drive: () => Promise<void>): Promise<Frames> {
-  // What was asked for before has been drawn.
+  // Let the page finish drawing the effects of earlier input.
   await page.waitForTimeout(300)
   await page.evaluate('globalThis.frameTimes = []')
   await drive()

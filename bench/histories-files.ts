@@ -1,6 +1,6 @@
 /**
- * Judges the published histories of one family, twice, in a process of its own, and prints the figures as JSON: the first
- * pass is what a user meets, in the second the code is warm. Reading the file and checking it are timed apart.
+ * Child script: checks one family of published histories twice and prints the timings as JSON. The first pass is cold, as a user would
+ * experience it; the second is warm. Reading and checking are timed separately.
  */
 import { join } from 'node:path'
 import { resourceUsage } from 'node:process'

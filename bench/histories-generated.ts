@@ -1,13 +1,10 @@
-/**
- * Judges one generated history in a process of its own and prints the figures as JSON. Held: reading its operations and
- * judging them is timed; streamed: the events are made in batches, and only taking them is timed.
- */
+/** Child script: checks one generated history and prints the timings as JSON. Generating the events is not timed. */
 import { resourceUsage } from 'node:process'
 import type { Decision, HistoryEvent } from 'counterpoint/properties'
 import { judge, LinearizabilityStream, operationsOf } from 'counterpoint/properties'
 import { type HistorySize, type HistoryWorkload, historyEvents, historyWorkloads } from './history-workloads.ts'
 
-/** `auto` and `general`: held in memory, with and without the polynomial monitors. */
+/** `auto` and `general` hold the history in memory, with and without the polynomial-time monitors. `streamed` checks it online. */
 export type HistoryMode = 'auto' | 'general' | 'streamed'
 
 export interface GeneratedFigures {

@@ -1,4 +1,4 @@
-/** The section of the benchmark on recorded histories: the published ones, and generated ones of growing size. */
+/** Benchmarks the linearizability checker on published histories, and on generated histories of increasing size. */
 import { published } from '../histories/testing/published.ts'
 import { child } from './child.ts'
 import type { FamilyFigures, FileFigures } from './histories-files.ts'
@@ -12,13 +12,13 @@ interface FamilyRow {
   readonly files: number
   readonly wrong: number
   readonly unknown: number
-  /** Milliseconds of all files, each the median of the runs. */
+  /** This and the following times are sums over all files of the median over the runs. */
   readonly readColdMs: number
   readonly verdictColdMs: number
   readonly verdictWarmMs: number
   readonly evidenceColdMs: number
   readonly evidenceWarmMs: number
-  /** By the time of a cold check with evidence. */
+  /** The file with the slowest cold check, including evidence minimization. */
   readonly slowest: string
   readonly slowestMs: number
   readonly peakBytes: number
@@ -32,7 +32,7 @@ interface GeneratedRow {
 }
 
 export interface HistoriesFigures {
-  /** `null`: the published histories are not here. */
+  /** `null` if the published histories are not available. */
   readonly published: readonly FamilyRow[] | null
   readonly generated: readonly GeneratedRow[]
   readonly growth: Readonly<Record<string, number | null>>
@@ -82,7 +82,7 @@ function inFamily(family: string, evidence: 'any' | 'small', smoke: boolean): Fa
   return child('histories-files.ts', [family, evidence, smoke ? '3' : 'Infinity'])
 }
 
-/** Files that are so in any run. */
+/** Counts the files that satisfy the predicate in at least one run. */
 function countOf(runs: readonly FamilyFigures[], is: (file: FileFigures) => boolean): number {
   return new Set(runs.flatMap(({ cold, warm }) => [...cold, ...warm]).flatMap((file) => (is(file) ? [file.file] : []))).size
 }
@@ -92,7 +92,7 @@ function generatedRows(smoke: boolean): GeneratedRow[] {
   for (const [workload, { operationsMax = Number.POSITIVE_INFINITY, isMonitored }] of Object.entries(historyWorkloads)) {
     for (const processes of smoke ? [5] : [5, 20, 100]) {
       process.stderr.write(`${workload}, ${processes} processes ...\n`)
-      // What is given up at one size is not tried at the next.
+      // A mode that times out at one size is skipped at larger sizes.
       let modes: HistoryMode[] = isMonitored ? ['auto', 'general', 'streamed'] : ['general', 'streamed']
       for (const operations of smoke ? [200, 400] : [1000, 10_000, 100_000, 1_000_000]) {
         if (operations > operationsMax || modes.length === 0) break
@@ -112,7 +112,7 @@ function generatedRows(smoke: boolean): GeneratedRow[] {
   return rows
 }
 
-/** By workload, processes and mode: the power of the number of operations that the time grows with, from 10,000 on. */
+/** Fits time ~ operations^k for each workload, process count and mode, and returns the exponents k. */
 function growthOf(rows: readonly GeneratedRow[]): Record<string, number | null> {
   const points = new Map<string, (readonly [x: number, y: number])[]>()
   for (const { workload, processes, operations, modes } of rows) {
@@ -120,7 +120,7 @@ function growthOf(rows: readonly GeneratedRow[]): Record<string, number | null> 
       const name = growthName(workload, processes, mode)
       const known = points.get(name) ?? []
       points.set(name, known)
-      // Of small histories most of the time is spent on warming up.
+      // Warm-up dominates the time of small histories.
       if (verdict === 'holds' && operations >= 10_000) known.push([Math.log(operations), Math.log(seconds)])
     }
   }

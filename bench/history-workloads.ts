@@ -1,7 +1,8 @@
 /**
- * Histories of clients that are always busy: each calls, its operation takes effect on a real object at one moment, and it
- * returns, a random client one step further at a time. They are linearizable by construction, and a seed makes them again.
- * About two thirds of the clients have an operation open at any time, the other third is about to call.
+ * Generates concurrent histories that are linearizable by construction and reproducible from a seed.
+ *
+ * Each client cycles through three steps: invoke an operation, apply it atomically to a real object, and return. A random client advances
+ * at each step, so about two thirds of the clients have a pending operation at any time.
  */
 import type { HistoryEvent, Spec, Value } from 'counterpoint/properties'
 import { keyValue, queue, register } from 'counterpoint/properties'
@@ -9,11 +10,11 @@ import { type Random, seeded } from '../core/random.ts'
 
 export interface HistoryWorkload {
   readonly spec: Spec
-  /** The largest history that it makes sense with, where there is one. */
+  /** The largest useful history size, if there is one. */
   readonly operationsMax?: number
-  /** The type has a polynomial monitor for such histories. */
+  /** Whether a polynomial-time monitor applies to these histories. */
   readonly isMonitored: boolean
-  /** A new object and its clients' wishes. */
+  /** Creates the object in its initial state. */
   readonly start: (random: Random) => LiveObject
 }
 
@@ -23,10 +24,10 @@ export interface Command {
   readonly key?: Value
 }
 
-/** The object under test. */
+/** A sequential object, with a generator of random commands for it. */
 export interface LiveObject {
   wish(): Command
-  /** Takes effect, and answers what is returned. */
+  /** Executes a command and returns its result. */
   apply(command: Command): Value
 }
 
@@ -70,7 +71,6 @@ export const historyWorkloads: Readonly<Record<string, HistoryWorkload>> = {
   },
 }
 
-/** The events of a history, one after the other. */
 export function* historyEvents(workload: HistoryWorkload, { operations, processes, seed }: HistorySize): Generator<HistoryEvent<Value>> {
   const random = seeded(seed)
   const object = workload.start(random)
@@ -108,7 +108,7 @@ function eventOf(index: number, process: number, type: 'invoke' | 'ok', { f, key
   return key === undefined ? { index, process, type, f, value } : { index, process, type, f, value, key }
 }
 
-/** Half of its operations read. */
+/** Half of the operations are reads. */
 function liveRegister(random: Random, nextValue: () => Value): LiveObject {
   let value: Value = null
   return {
@@ -120,7 +120,7 @@ function liveRegister(random: Random, nextValue: () => Value): LiveObject {
   }
 }
 
-/** Half of its operations read; the keys are chosen alike. */
+/** Half of the operations are reads. Keys are uniformly distributed. */
 function liveMap(random: Random, keys: number): LiveObject {
   const values = new Map<Value, Value>()
   return {
@@ -135,7 +135,7 @@ function liveMap(random: Random, keys: number): LiveObject {
   }
 }
 
-/** As many removals as insertions, but more removals where it holds more than twenty items. */
+/** Enqueues and dequeues are equally likely, except that dequeues dominate while the queue holds more than twenty items. */
 function liveQueue(random: Random, nextValue: () => Value): LiveObject {
   const items: Value[] = []
   let head = 0

@@ -1,4 +1,4 @@
-/** The worst case for remembering: every action reads the whole state, so that every input of every function is new. */
+/** The worst case for the transition cache: every action reads the whole state, so every lookup misses. */
 import { cells, defineModel, ids, type Model } from 'counterpoint'
 
 export const readsEverything: Model = defineModel({

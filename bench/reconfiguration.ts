@@ -1,8 +1,8 @@
 /**
- * A model whose guards look at all servers: the reconfiguration of MongoDB without its log, where configurations spread by gossip and are ordered by
+ * A model whose guards read all servers: MongoDB's logless reconfiguration, in which configurations spread by gossip and are ordered by
  * term and version.
  *
- * Source: the protocol that MongoLoglessDynamicRaft specifies, github.com/will62794/logless-reconfig.
+ * Source: the protocol specified by MongoLoglessDynamicRaft, github.com/will62794/logless-reconfig.
  */
 import { cells, defineModel, type FamilyView, type Id, ids, type Model } from 'counterpoint'
 
@@ -23,7 +23,7 @@ const isNewer = (one: Configuration, other: Configuration): boolean =>
 const isSame = (one: Configuration, other: Configuration): boolean => one.term === other.term && one.version === other.version
 const isMajority = (some: readonly Id[], of: readonly Id[]): boolean => 2 * some.filter((i) => of.includes(i)).length > of.length
 
-/** Whether a majority of a primary's configuration has it, in the primary's term. */
+/** Returns whether a majority of the members has installed the primary's configuration and is in the primary's term. */
 function isCommitted(servers: FamilyView<Server>, { term, configuration }: Server): boolean {
   const having = configuration.members.filter((j) => servers[j].term === term && isSame(servers[j].configuration, configuration))
   return isMajority(having, configuration.members)

@@ -1,4 +1,4 @@
-/** A large report of real runs: a walk of raft, a history of a register, and transactions of a store that isolates them badly. */
+/** Builds a large report from real runs: a Raft walk, a register history, and transactions from a read-committed store. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -28,7 +28,7 @@ export function largeReport({ steps, operations, transactions }: ReportSize): Re
   }
 }
 
-/** A walk that chooses among the enabled steps, with enough of everything that it does not end. */
+/** Takes a random walk of Raft. The bounds are large enough that some step is always enabled. */
 function walkReport(length: number, views: ReportDocument['views']): ReportDocument {
   const constants = { maxTerm: 1_000_000, maxLog: 20, crashes: 10_000, drops: 10_000 }
   const instance = program(raft, { constants })

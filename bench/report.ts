@@ -1,7 +1,8 @@
 /**
- * `npm run bench:report`: how fluid a large report is. It opens one of 5,000 steps, 20,000 operations and 2,000 transactions in the
- * browser, goes through it by slider, keys and scrolling, and tells how long frames took. `--smoke` uses tiny sizes; `--out FILE`
- * names the JSON. Needs what `npm run build:page` makes.
+ * `npm run bench:report`: measures the frame times of a large HTML report (5,000 steps, 20,000 operations, 2,000 transactions) during
+ * slider, keyboard and scroll input. Run `npm run build:page` first.
+ *
+ * `--smoke` uses tiny sizes. `--out FILE` sets the path of the JSON results.
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { cpus, loadavg, tmpdir } from 'node:os'
@@ -20,9 +21,9 @@ const { values } = parseArgs({
 })
 const { smoke, out } = values
 const size = smoke ? { steps: 200, operations: 400, transactions: 60 } : { steps: 5000, operations: 20_000, transactions: 2000 }
-/** Of each kind of input. */
+/** The number of input events in each measurement. */
 const inputs = smoke ? 10 : 150
-/** From one to the next: a key that is held down comes about as often. */
+/** The pause between input events, roughly the keyboard repeat interval. */
 const pauseMs = 30
 
 if (browserProgram === null) console.log(`Skipped: ${browserRemedy}`)
@@ -108,7 +109,7 @@ async function openTab(page: Page, tab: number): Promise<void> {
   await leave(page)
 }
 
-/** So that keys are no longer those of what has the focus. */
+/** Removes the focus from the current control, so that keys reach the page's own shortcuts. */
 async function leave(page: Page): Promise<void> {
   await page.locator('body').click({ position: { x: 2, y: 2 } })
 }

@@ -1,6 +1,6 @@
 /**
- * `npm run bench:smallest`: whether smaller constants than those that it brings show a known bug, too. Names of models, or of bugs as in
- * `raft/commit-on-half`, look only at those, and keep what the page tells of the others. The page is written after each.
+ * `npm run bench:smallest`: tests whether each known bug also appears with constants smaller than those it declares, and updates
+ * docs/models/smallest.md after each bug. Arguments such as `raft` or `raft/commit-on-half` select bugs; the other rows stay unchanged.
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
@@ -9,7 +9,7 @@ import type { Model } from '../checker/index.ts'
 import { models } from '../models/index.ts'
 import { type Change, type Smaller, smallerConstants } from '../models/testing/smaller-constants.ts'
 
-/** Of each search for a bug. */
+/** The limits of each search. */
 const limits = { maxStates: 20_000_000, timeMs: 600_000 }
 
 const asked = process.argv.slice(2)
@@ -24,7 +24,7 @@ for (const { model, bug } of all) {
   writeFileAtomically(file, page())
 }
 
-/** What has been found last at the constants that the bug brings. */
+/** Returns the most recent row for the bug and its current constants, or a placeholder. */
 function latest(model: Model, bug: string): string {
   const row = rows.find((line) => line.startsWith(beginning(model, bug)))
   return row ?? `${beginning(model, bug)}- | - | not looked at yet |`
@@ -34,7 +34,7 @@ function rowOf(model: Model, bug: string, smaller: Smaller): string {
   return `${beginning(model, bug)}${smaller.distinct.toLocaleString('en')} | ${listed(smaller.tried)} | ${outcome(smaller)} |`
 }
 
-/** Names the bug, and the constants that it brings. */
+/** Returns the first three cells of a row: the model, the bug and its constants. */
 function beginning(model: Model, bug: string): string {
   const brought = Object.entries(model.bugs[bug]?.constants ?? {}).map(([constant, value]) => ({ constant, value }))
   return `| [${model.name}](${model.name}.md) | [${bug}](${model.name}.md#${bug}) | ${listed(brought)} | `

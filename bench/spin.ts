@@ -1,4 +1,4 @@
-/** Spin on two-phase commit, in the same run as our search: the same states, and a transition for each step of the model. */
+/** Runs Spin on a Promela version of two-phase commit that has the same states and transitions as our model. */
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -6,17 +6,17 @@ import { join } from 'node:path'
 
 export interface SpinRun {
   readonly version: string
-  /** Spin tells counts in eight significant digits. */
+  /** Spin prints counts with eight significant digits. */
   readonly distinct: number
   readonly generated: number
-  /** Processor seconds of the search; compiling it is not counted. */
+  /** CPU time of the search, excluding compilation. */
   readonly cpuSeconds: number
 }
 
 /**
- * Without partial order reduction, which leaves states out, and with more room in the hash table than it needs.
+ * Runs Spin with an oversized hash table and without partial order reduction, which would skip states.
  *
- * @returns null where Spin or a C compiler is missing
+ * @returns `null` if Spin or a C compiler is missing
  */
 export function runSpin(resourceManagers: number): SpinRun | null {
   const folder = mkdtempSync(join(tmpdir(), 'counterpoint-spin-'))
@@ -25,7 +25,7 @@ export function runSpin(resourceManagers: number): SpinRun | null {
     if (run('command -v spin && command -v cc || true').split('\n').length < 3) return null
     writeFileSync(join(folder, 'model.pml'), promela(resourceManagers))
     run('spin -a model.pml && cc -O2 -w -DNOREDUCE -DSAFETY -o search pan.c')
-    // The last line that `times` prints is that of the shell's children.
+    // The last line of `times` is the CPU time of the shell's children.
     const output = run(`./search -n -w${3 * resourceManagers} && times`)
     const [user = 0, system = 0] = [...(output.trim().split('\n').at(-1) ?? '').matchAll(/(\d+)m([\d.]+)s/g)].map(
       ([, minutes, seconds]) => 60 * Number(minutes) + Number(seconds),
@@ -41,7 +41,7 @@ export function runSpin(resourceManagers: number): SpinRun | null {
   }
 }
 
-/** The actions of the model two-phase-commit, each as one indivisible step. Sets are bits. */
+/** Generates the Promela model. Each action is one `d_step`, and sets are bit masks. */
 function promela(resourceManagers: number): string {
   const all = 2 ** resourceManagers - 1
   const each = Array.from({ length: resourceManagers }, (_, rm) => [

@@ -1,9 +1,9 @@
-/** Sums up how long parts of a run take. */
+/** Accumulates the wall time and CPU time of sections of a run. */
 import { cpuUsage } from 'node:process'
 
 export interface Times {
   readonly seconds: number
-  /** Processor seconds, all threads: what a busy machine disturbs least. */
+  /** CPU time of all threads, which is less sensitive to machine load than wall time. */
   readonly cpuSeconds: number
 }
 

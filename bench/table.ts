@@ -1,4 +1,4 @@
-/** Prints a table with the first column to the left and the others to the right. */
+/** Prints a table with the first column left-aligned and the others right-aligned. */
 export function print(header: readonly string[], rows: readonly (readonly string[])[]): void {
   const widths = header.map((_, i) => Math.max(...[header, ...rows].map((row) => (row[i] ?? '').length)))
   for (const row of [header, ...rows])

@@ -1,6 +1,6 @@
 /**
- * Reads a file of transactions and judges it at one level, several times in a process of its own, and prints the figures as JSON: the
- * first pass is what a user meets, in the others the code is warm. Reading and judging are timed apart.
+ * Child script: reads a transaction history and checks one isolation level several times, then prints the timings as JSON. The first pass
+ * is cold, as a user would experience it; the others are warm. Reading and checking are timed separately.
  */
 import { resourceUsage } from 'node:process'
 import { type IsolationLevel, judgeIsolation } from 'counterpoint/properties'
@@ -10,12 +10,12 @@ import { Stopwatch, type Times } from './stopwatch.ts'
 export interface TransactionsFileFigures {
   readonly transactions: number
   readonly operations: number
-  /** Of each pass, as the times are. */
+  /** One entry per pass, as in `reading` and `judgement`. */
   readonly verdicts: readonly string[]
   readonly algorithm: string
   readonly reading: readonly Times[]
   readonly judgement: readonly Times[]
-  /** After the first pass. */
+  /** Peak resident memory after the first pass. */
   readonly peakBytes: number
 }
 

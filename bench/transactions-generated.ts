@@ -1,23 +1,23 @@
 /**
- * Judges one generated history of transactions in a process of its own and prints the figures as JSON. Its transactions are made in
- * batches, which is not timed, and taken into the table, which is.
+ * Child script: checks one generated transaction history and prints the timings as JSON. Building the table and checking are timed;
+ * generating the transactions is not.
  */
 import { resourceUsage } from 'node:process'
 import { type IsolationLevel, judgeIsolation, TableBuilder, type Transaction } from 'counterpoint/properties'
 import { generateTransactions, type LargeOptions } from '../properties/isolation/testing/generate-large.ts'
 import { Stopwatch, type Times } from './stopwatch.ts'
 
-/** How the store of a generated history isolates its transactions. */
+/** The isolation level of the simulated store that generates a history. */
 export type StoreIsolation = NonNullable<LargeOptions['isolation']>
 
 export interface GeneratedTransactionsFigures {
   readonly verdict: string
   readonly algorithm: string
   readonly operations: number
-  /** Of building the table. */
+  /** The time to build the table. */
   readonly table: Times
   readonly judgement: Times
-  /** Of the process, when the table was there and at the end. */
+  /** Peak resident memory after building the table. `peakBytes` is measured after the check. */
   readonly tablePeakBytes: number
   readonly peakBytes: number
 }

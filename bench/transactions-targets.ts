@@ -1,14 +1,14 @@
-/** Histories of transactions of which it is known how long others need; the figures of others were measured on a machine like this one. */
+/** Performance targets derived from the times of other checkers, which were measured on a comparable machine. */
 
 export interface TransactionTarget {
   readonly title: string
-  /** A file of the published ones, or list-append transactions that are generated and written to a file in Jepsen's EDN. */
+  /** A published history, or a number of list-append transactions to generate as a Jepsen EDN file. */
   readonly source: { readonly file: string } | { readonly transactions: number }
   readonly level: string
   readonly anomalies: boolean
   readonly expected: 'holds' | 'violated'
   readonly passes: number
-  /** What the first pass is to keep below, of reading where others' time for that is known. */
+  /** The target for reading in the cold pass; `null` if no time of another checker is available. */
   readonly readTargetMs: number | null
   readonly judgeTargetMs: number
   readonly about: string
@@ -49,7 +49,7 @@ const snapshots: readonly TransactionTarget[] = [
   about: 'PolySI on one of this shape: 3,400 ms',
 }))
 
-/** What AWDIT calls read committed is our monotonic atomic view. */
+/** AWDIT's "read committed" corresponds to our monotonic atomic view. */
 const weak: readonly TransactionTarget[] = (
   [
     ['strong-session-monotonic-atomic-view', 42],

@@ -1,6 +1,6 @@
 /**
- * Writes a generated history of list-append transactions to a file, in Jepsen's EDN; in a process of its own, for its memory. How their
- * store isolates them may be told, but for `snapshot`, by which some abort.
+ * Child script: writes a generated list-append history as Jepsen EDN. It runs separately because it needs much memory. The store may use
+ * any isolation level except `snapshot`, under which some transactions abort.
  */
 import { appendFileSync, statSync, writeFileSync } from 'node:fs'
 import type { HistoryEvent, Transaction, Value } from 'counterpoint/properties'
@@ -26,7 +26,7 @@ for (const { process: client, began, ended, steps } of generateTransactions({
   events[ended] = { index: ended, process: client, type: 'ok', f: 'txn', value: value(true) }
 }
 writeFileSync(path, '')
-// The clients still at work at the end have begun transactions that nobody sees end: their places are empty.
+// Transactions still pending at the end leave holes in the array, which `filter` skips.
 const history = events.filter(() => true)
 const atOnce = 1 << 14
 for (let from = 0; from < history.length; from += atOnce)

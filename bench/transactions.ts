@@ -1,4 +1,4 @@
-/** The section of the benchmark on histories of transactions: generated ones of growing size, and files with published targets. */
+/** Benchmarks the isolation checker on generated histories of increasing size, and on histories with performance targets. */
 import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -21,19 +21,19 @@ interface Workload {
 
 interface GeneratedRow extends Workload, GeneratedTransactionsFigures {
   readonly transactions: number
-  /** The power of the number of transactions that the processor time of table and judgement has grown with since the size before. */
+  /** The exponent k in CPU time ~ transactions^k, between the previous size and this one. Includes building the table. */
   readonly growth: number | null
 }
 
 interface TargetRow extends TransactionTarget {
-  /** Of each of several processes. */
+  /** One entry per child process. */
   readonly runs: readonly TransactionsFileFigures[]
   readonly fileBytes: number | null
 }
 
 export interface TransactionsFigures {
   readonly generated: readonly GeneratedRow[]
-  /** Over all sizes, by workload. */
+  /** The growth exponent of each workload, fitted over all sizes. */
   readonly growth: Readonly<Record<string, number | null>>
   readonly targets: readonly TargetRow[]
 }
@@ -47,7 +47,7 @@ export function benchTransactions(smoke: boolean): TransactionsFigures {
   return { generated, growth, targets: measured }
 }
 
-/** At levels as people ask for them: of registers with the order of the sessions, as AWDIT, PolySI and Cobra do. */
+/** Covers the commonly used levels. Register workloads include session order, as AWDIT, PolySI and Cobra do. */
 function workloads(smoke: boolean): Workload[] {
   const lists = ['read-committed', 'read-atomic', 'causal', 'snapshot-isolation', 'serializable', 'strict-serializable']
   const registers = [
@@ -79,13 +79,13 @@ function generatedRows(workload: Workload, sizes: readonly number[]): GeneratedR
       ...figures,
       growth: before === undefined ? null : slope([pointOf(before), pointOf({ transactions, ...figures })]),
     })
-    // What is given up at one size is not tried at the next.
+    // After a timeout, skip the larger sizes.
     if (figures.verdict === 'unknown') break
   }
   return rows
 }
 
-/** `unknown` is an honest answer of a search at its limit; the opposite of what is known is not. */
+/** Throws if the verdict is wrong. `unknown` is acceptable, because it only means that the search reached its limit. */
 function checkVerdict(verdict: string, expected: string, what: string): void {
   if (verdict !== expected && verdict !== 'unknown') throw new Error(`${what}: expected ${expected}, and is ${verdict}`)
 }

@@ -1,14 +1,14 @@
-/** The page of walks: how many it takes to find each known bug. */
+/** Renders docs/models/walks.md, which lists how many random walks it takes to find each known bug. */
 
 export interface Walks {
-  /** Of the walks that each seed needed; `null` where most seeds did not find the bug. */
+  /** The median number of walks over the seeds; `null` if most seeds did not find the bug. */
   readonly median: number | null
-  /** Seeds that found it, of those that were tried. */
+  /** The number of seeds that found the bug, out of `tried`. */
   readonly found: number
   readonly tried: number
-  /** The constraints that PCT reckoned with. */
+  /** The `--bug-depth` used for PCT. */
   readonly bugDepth?: number
-  /** What all seeds took together. */
+  /** Total wall time of all seeds. */
   readonly seconds: number
 }
 
@@ -22,12 +22,12 @@ export interface BugWalks {
 
 export interface WalksPage {
   readonly seeds: number
-  /** The most walks of a run. */
+  /** The walk limit of each run. */
   readonly walks: number
   readonly rows: readonly string[]
 }
 
-/** How the row of a bug begins. */
+/** Returns the first two cells of a bug's row, which identify it on the page. */
 export function rowStart(model: string, bug: string): string {
   return `| [${model}](${model}.md) | [${bug}](${model}.md#${bug}) |`
 }

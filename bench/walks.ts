@@ -1,7 +1,8 @@
 /**
- * `npm run bench:walks`: how many walks it takes to find each known bug, uniform and by PCT, at the constants that show it. Per bug and
- * strategy, the median over 20 seeds. Arguments such as `raft` or `raft/commit-on-half` measure only those, and keep the rows that the
- * page has of the others. `--bug-depth 24` has PCT reckon with so many constraints from the start. `--smoke` only shows that it works.
+ * `npm run bench:walks`: measures how many uniform and PCT walks it takes to find each known bug, as the median over 20 seeds.
+ *
+ * Arguments such as `raft` or `raft/commit-on-half` select bugs; the other rows of the page stay unchanged. `--bug-depth N` fixes the PCT
+ * depth. `--smoke` uses tiny limits and does not write the page.
  */
 import { existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
@@ -23,9 +24,9 @@ const { values, positionals } = parseArgs({
 })
 const { smoke, out } = values
 const limits = smoke ? { seeds: 2, walks: 50 } : { seeds: 20, walks: 1_000_000 }
-/** Where most seeds find nothing with the first of these constraints that PCT reckons with, the next is tried. */
+/** The PCT depths to try, in order, until at least half of the seeds find the bug. */
 const bugDepths = values['bug-depth'] === undefined ? (smoke ? [3] : [3, 8, 24]) : [Number(values['bug-depth'])]
-/** A run that takes longer counts as one that has not found the bug. */
+/** A run that exceeds this time counts as a miss. */
 const timeMs = 60_000
 
 const root = resolve(import.meta.dirname, '..')
@@ -41,7 +42,7 @@ for (const { model, bug } of known) {
   const measured = measure(model, bug)
   bugs.push(measured)
   rows.set(`${model.name}/${bug}`, walksRow(measured))
-  // What has been measured is kept, whatever becomes of the rest.
+  // Write the page after each bug, so that an interrupted run loses little.
   if (!smoke) writeFileAtomically(page, walksPage({ ...limits, rows: [...rows.values()] }))
 }
 const file = resolve(root, out)
@@ -71,7 +72,7 @@ function walksOf(model: Model, bug: string, how: Pick<CheckOptions, 'strategy' |
   const started = performance.now()
   const needed: number[] = []
   const missed = (): number => needed.filter((walks) => !Number.isFinite(walks)).length
-  // Once more than half of the seeds have found nothing, the median is known to be beyond the limit.
+  // Once more than half of the seeds have missed, the median exceeds the limit regardless of the rest.
   while (needed.length < limits.seeds && missed() <= limits.seeds / 2) {
     const { violations, walks } = check(model, {
       ...how,

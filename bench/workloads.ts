@@ -1,4 +1,4 @@
-/** What is measured. Sizes in parentheses are for a smoke run, which only shows that the benchmark works. */
+/** The models and options to benchmark. With `smoke`, the sizes are tiny and only show that the benchmark works. */
 import type { CheckOptions, Model } from 'counterpoint'
 import { abdRegister, raft, raftMembership, singleCopyRegister, twoPhaseCommit } from 'counterpoint/models'
 import { fairRaft } from './fair-raft.ts'
@@ -9,9 +9,9 @@ export interface Workload {
   readonly title: string
   readonly model: Model
   readonly options: CheckOptions
-  /** Spin searches the same space, with so many resource managers. */
+  /** If set, also runs Spin on two-phase commit with this many resource managers. */
   readonly spin?: number
-  /** Its states stay on the disk. */
+  /** Whether to run as with `--disk`. */
   readonly isOnDisk?: boolean
 }
 
@@ -91,7 +91,10 @@ export function workloads(smoke: boolean): Record<string, Workload> {
   }
 }
 
-/** Models whose clients are watched, each twice: with their history as a monitor, and with all of it, which is given up after some states. */
+/**
+ * Returns each model that checks its client history twice: with a monitor, and with the full history in the state. Both are capped at four
+ * million states.
+ */
 export function watchedWorkloads(smoke: boolean): Record<string, Workload> {
   const single = (clients: number): Workload => ({
     title: `single-copy register, ${clients} clients`,

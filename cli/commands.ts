@@ -1,4 +1,4 @@
-/** The commands, as the help lists them. What one does, and the options for it, are loaded only when the command line names it. */
+/** The subcommands, in the order of the help. A command's options and implementation are loaded only if the command line names it. */
 import type { Command } from './commands/command.ts'
 
 interface CommandEntry {

@@ -15,7 +15,7 @@ import { binary, root, shell, start, startInTurn } from '../testing/process.ts'
 let folder: string
 beforeAll(() => {
   folder = mkdtempSync(join(tmpdir(), 'counterpoint-kept-'))
-  // Saves at the end of each level, where users wait for two seconds in between.
+  // Saves a checkpoint after every level, instead of at most every two seconds.
   const href = (path: string): string => JSON.stringify(pathToFileURL(path).href)
   writeFileSync(
     join(folder, 'eager.mjs'),
@@ -38,7 +38,7 @@ afterAll(() => rmSync(folder, { recursive: true }))
 
 const random = seeded(1)
 
-/** Runs a check, and kills it at some moment after it has saved so many levels. */
+/** Starts a check, and kills it at a random moment after it has saved `levels` checkpoints. */
 async function killed(levels: number, argv: readonly string[]): Promise<void> {
   const child = spawn(process.execPath, [join(folder, 'eager.mjs'), 'check', ...argv], { cwd: folder, stdio: 'ignore' })
   const ended = new Promise((resolve) => child.on('close', resolve))
@@ -65,7 +65,7 @@ it.each([
   ['a search by symmetry', ['two-phase-commit', '--set', 'resourceManagers=8', '--symmetry']],
   ['a counterexample', ['raft', '--bug', 'vote-without-log-check']],
   ['a TLA+ specification, whose values the process has not made itself,', ['Queue.tla']],
-])('%s is the same after kill -9 at any moment', async (_, argv) => {
+])('%s gives the same result after kill -9 at random moments', async (_, argv) => {
   await killed(3, [...argv, '--disk', 'kept'])
   for (const levels of [1, 2]) await killed(levels, [...argv, '--resume', 'kept'])
   const [whole, resumed] = await Promise.all([[], ['--resume', 'kept']].map((more) => start(['check', ...argv, ...more, '--json'], folder)))
@@ -76,7 +76,7 @@ it.each([
 
 it('a search that fills the disk reports it, and can be resumed', async () => {
   const argv = ['check', 'two-phase-commit', '--set', 'resourceManagers=7', '--json']
-  // Of more than 3 MB. A limit on the size of files makes a write fail halfway, as a full disk does.
+  // The states take more than 3 MB. A file size limit makes a write fail halfway, as a full disk does.
   const full = shell(`ulimit -f 1000; "${process.execPath}" eager.mjs ${argv.join(' ')} --disk full`, folder)
   expect(full.status).toBe(2)
   expect(full.stderr).toMatch(/^error: --disk full: cannot write \(.*\); free some space, and continue with --resume\n$/)
@@ -205,7 +205,7 @@ function writeFiles(files: Record<string, string>): void {
   }
 }
 
-/** A ring of nine states, which is violated if the expression `bad` is one of them. */
+/** A ring of nine states, whose invariant is violated if `bad` evaluates to one of them. */
 const ring = (bad: string): string => `defineModel({
   name: 'ring', about: 'A ring', state: () => ({ n: cell(0) }),
   actions: (on) => ({ up: on.action({ then: (s) => { s.n = (s.n + 1) % 9 } }) }),
@@ -285,7 +285,7 @@ describe('--resume after a change to the model', () => {
     expect(run('BAD=99 SIZE=9', '--resume').status).toBe(0)
   })
 
-  it('accepts other line endings', async () => {
+  it('accepts a change of line endings', async () => {
     const source = esModule('', '99')
     writeFiles({ 'endings.mjs': source })
     await start(['check', 'endings.mjs', '--disk', 'endings'], folder)
@@ -357,7 +357,7 @@ export default defineModel({
 
   const unshare = ['--user', '--map-root-user', '--pid', '--fork', '--mount-proc']
   const canUnshare = spawnSync('unshare', [...unshare, 'true']).status === 0
-  it.runIf(canUnshare)('keeps its directory from a process in another PID namespace (needs unshare of util-linux)', async () => {
+  it.runIf(canUnshare)('keeps its lock against a process in another PID namespace (needs unshare of util-linux)', async () => {
     const release = await startPaused('shared')
     const second = shell(`unshare ${unshare.join(' ')} $COUNTERPOINT check shared.mjs --resume shared`, folder)
     expect(second).toMatchObject({ status: 2, stderr: expect.stringMatching(/in use by process \d+ in another container/) })

@@ -1,11 +1,11 @@
 /**
- * Gives a checkpoint directory to one process at a time.
+ * An exclusive lock on a checkpoint directory.
  *
- * Each contender appends a line to the file `process`, and the first line whose process is alive holds the lock. No one has to remove the
- * line of a killed process, which two contenders could otherwise do at the same time.
+ * Each contender appends a line to the file `process`, and the first line whose process is alive holds the lock. The line of a killed
+ * process never has to be removed, so two contenders cannot race to remove it.
  *
- * A PID means something only on its host and in its PID namespace. Contenders elsewhere judge a line by its heartbeat file, `process.TOKEN`,
- * which the holder rewrites every second. Taking over from a silent holder deletes that file, so a holder that was only suspended finds out.
+ * A PID is valid only on its host and in its PID namespace. Contenders elsewhere rely on the heartbeat file, `process.TOKEN`, which the
+ * holder rewrites every second. A takeover deletes that file, so a holder that was only suspended detects the loss.
  */
 import { randomBytes } from 'node:crypto'
 import {
@@ -29,7 +29,7 @@ const heartbeatMs = 1000
 /** A holder in another container or on another host counts as dead after this long without a heartbeat. */
 export const silenceMs = 30_000
 
-/** A line of the lock file. Lines written by 17b6742 have only the first two fields. */
+/** A line of the lock file. Older releases wrote only the first two fields. */
 interface Contender {
   readonly pid: number
   /** In clock ticks after boot; empty except on Linux. Distinguishes processes that reuse a PID. */
@@ -152,7 +152,7 @@ function readContenders(directory: string): Contender[] {
   })
 }
 
-/** Opens the file first, because NFS otherwise answers from its attribute cache. */
+/** Returns the modification time, or null if the file does not exist. Opens the file first, to bypass the NFS attribute cache. */
 function modifiedAt(file: string): number | null {
   try {
     const fd = openSync(file, 'r')

@@ -1,4 +1,4 @@
-/** `counterpoint check --table`: judges a model's tables, and prints them. */
+/** `counterpoint check --table`: checks a model's tables and prints them. */
 import { join } from 'node:path'
 import { type CellCheck, type Model, requireTables, type TableResult, type Verdict } from '../../checker/index.ts'
 import { countBy } from '../../core/collections.ts'
@@ -14,7 +14,7 @@ import { warningsText } from '../output/warnings.ts'
 import { judgeTables, type Spreading } from './run-tables.ts'
 import { type Saved, saveTrace } from './trace-file.ts'
 
-/** How to print: as text by default. */
+/** The output format (text, unless `json` or `markdown` is set), and how to parallelize the searches. */
 export interface TableFormat {
   readonly json: boolean
   readonly markdown: boolean
@@ -33,7 +33,7 @@ export async function checkTables(request: CheckRequest, { json, markdown, sprea
   if (json) io.stdout.write(`${JSON.stringify(document(model, results), null, 2)}\n`)
   else if (markdown) {
     io.stdout.write(results.map(tableMarkdown).join('\n'))
-    // Standard output is pasted into documents.
+    // Warnings go to stderr, because users paste stdout into documents.
     io.stderr.write(warningsText(warningsOf(results), { ...printingTo(io), colour: false }))
   } else {
     const printing = printingTo(io)
@@ -44,12 +44,12 @@ export async function checkTables(request: CheckRequest, { json, markdown, sprea
       )
     io.stdout.write(`${texts.join('\n')}\nreproduce: ${reproduceCommand(request)}\n`)
   }
-  // A full disk must not cost the result of a long search.
+  // Throw only after printing, so that a full disk does not lose the result of a long search.
   if (failure !== undefined) throw failure
   return isInterrupted(results) ? exitStatus.interrupted : exitStatus[worst(results)]
 }
 
-/** Saves the counterexamples and witnesses of the cells, in files that are named after row and column. */
+/** Saves the counterexamples and witnesses of the cells, in files named after their table, row and column. */
 function saveTraces(results: readonly TableResult[], folder: string, io: Io, loaded: LoadedModel): Saved {
   const traces = results.flatMap(({ table, cells }) =>
     cells.flatMap(({ row, column, checks }) =>
@@ -60,7 +60,7 @@ function saveTraces(results: readonly TableResult[], folder: string, io: Io, loa
       ),
     ),
   )
-  // What differs in signs only would have the same name.
+  // Names that differ only in punctuation collide, and get a numeric suffix.
   const repeated = countBy(traces, ({ name }) => name)
   const written: string[] = []
   try {

@@ -1,10 +1,10 @@
-/** What the commands have in common. */
+/** The type of a subcommand, and option parsers that several of them use. */
 import type { Command as Commander } from 'commander'
 import { UserError } from '../../core/errors.ts'
 import type { Io } from '../io.ts'
 import { quoted } from '../output/reproduce.ts'
 
-/** Adds a command to the program; `end` takes the exit status of a run that did not fail. */
+/** Defines the options and action of a subcommand. Unless it throws, the action calls `end` with the exit status. */
 export type Command = (program: Commander, io: Io, end: (status: number) => void) => void
 
 /** Collects the values of an option that may be repeated. */
@@ -13,7 +13,7 @@ export function collect(value: string, previous: readonly string[] | undefined):
 }
 
 /**
- * What --set, or an option like it, gives for constants, each as `name=value`.
+ * Parses the `name=value` arguments of `--set` or a similar option. The last value of a name wins.
  * @throws UserError `bad-option`
  */
 export function assigned(given: readonly string[], flag = '--set', example = 'nodes=3'): Readonly<Record<string, string>> {

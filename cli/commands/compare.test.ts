@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import type { TableDocument } from '../../reports/html/document.ts'
 import { runCli } from '../testing/io.ts'
 
-it('shows what systems promise side by side, with commands that show why not', async () => {
+it('prints the guarantees of systems side by side, with commands that reproduce the violations', async () => {
   const { status, stdout } = await runCli(['compare', 'redis', 'postgresql'])
   expect(status).toBe(0)
   expect(stdout).toMatch(/^ +Redis \(CP\) +PostgreSQL with a standby\nnode fails +last +kept\n/)
@@ -14,7 +14,7 @@ it('shows what systems promise side by side, with commands that show why not', a
   expect(shown.stdout).toContain('no acknowledged write is lost')
 })
 
-it('shows with the commands what is possible, too', async () => {
+it('prints commands that reproduce the witnesses', async () => {
   const { stdout } = await runCli(['compare', 'postgresql'])
   const commands = [...stdout.matchAll(/^ +counterpoint (check .+ --witness (\w+))$/gm)]
   expect(commands).toHaveLength(2)
@@ -26,14 +26,14 @@ it('shows with the commands what is possible, too', async () => {
   }
 })
 
-it('names the systems that there are where it does not know one', async () => {
+it('rejects an unknown system with a suggestion or the list of systems', async () => {
   const { status, stderr } = await runCli(['compare', 'redsi'])
   expect([status, stderr]).toEqual([2, 'error: unknown system "redsi"; did you mean "Redis"?\n'])
   const { stderr: all } = await runCli(['compare', 'xyzzy'])
   expect(all).toMatch(/^error: unknown system "xyzzy"; the systems are Redis; MongoDB; .*; DynamoDB, consistent reads\n$/)
 })
 
-it('writes a page with the trace of each word that has one', async () => {
+it('writes an HTML page that links each cell to its trace, if it has one', async () => {
   const { status, stdout, stderr } = await runCli(['compare', 'memcached', '--html', '-'])
   expect(status).toBe(0)
   expect(stderr).toMatch(/^ +Memcached\nnode fails +lost\n/)

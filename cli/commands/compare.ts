@@ -1,4 +1,4 @@
-/** `counterpoint compare`: what data stores promise, side by side, as the model `stores` finds it. */
+/** `counterpoint compare`: checks the guarantees of data stores with the `stores` model, and prints them side by side. */
 import { type CellCheck, type Model, program, type Table, type TableCell, type TableResult } from '../../checker/index.ts'
 import { UserError } from '../../core/errors.ts'
 import { nearest, suggest } from '../../core/names.ts'
@@ -54,10 +54,10 @@ async function compare(names: readonly string[], { json = false, html }: Flags, 
   return exitStatus[result.verdict]
 }
 
-/** Of more systems than these, a title has only the number. */
+/** With more systems than this, the title gives only their number and the text omits the commands. */
 const namedMax = 4
 
-/** The rows that are asked for, of whichever table has them; all of the first table where none is. */
+/** Builds a table of the named rows from all tables of the model. Without names, uses all rows of the first table. */
 function comparison(names: readonly string[]): Table {
   const tables = Object.values(stores.tables)
   const [first] = tables
@@ -74,7 +74,7 @@ function comparison(names: readonly string[]): Table {
   }
 }
 
-/** A row by its name; else the first that begins so, or all that have it in their name. */
+/** Resolves a system name, ignoring case. Tries exact matches, then the first prefix match, then all substring matches. */
 function rowsCalled(name: string, tables: readonly Table[]): readonly string[] {
   const rows = tables.flatMap((table) => Object.keys(table.rows))
   const wanted = name.trim().toLowerCase()
@@ -88,12 +88,12 @@ function rowsCalled(name: string, tables: readonly Table[]): readonly string[] {
   throw new UserError('bad-option', `unknown system "${name}"${remedy}`)
 }
 
-/** Without its place in the usual lists: `Redis` for `Redis (CP)`. */
+/** Strips the CAP classification from a row name: `Redis (CP)` becomes `Redis`. */
 function systemOf(row: string): string {
   return row.replace(/ \([A-Z]+\)$/, '')
 }
 
-/** What the words mean that are in the table, if neither they nor a column say it. */
+/** Returns legend entries for the words in the cells that have a definition and are not column names. */
 function words({ cells, columns, rows }: TableResult): readonly { readonly name: string; readonly value: string }[] {
   const isUsed = (name: string): boolean => cells.some(({ word }) => word === name) && columns.every((column) => column.name !== name)
   const used = Object.entries(meanings).flatMap(([name, value]) => (isUsed(name) ? [{ name, value }] : []))
@@ -134,20 +134,21 @@ function settingsText(constants: TableResult['rows'][number]['constants']): stri
     .join(', ')
 }
 
-/** The rows that the tables have of the same system, such as `Redis with Sentinel` for `Redis (CP)`. */
+/** Returns the other configurations of the same system, such as `Redis with Sentinel` for `Redis (CP)`. */
 function settingsOf(row: string): string[] {
   const [system = ''] = row.split(/[ ,]/)
   const rows = Object.values(stores.tables).flatMap((table) => Object.keys(table.rows))
   return rows.filter((other) => other !== row && other.split(/[ ,]/)[0] === system).map(systemOf)
 }
 
-/** The command that shows a trace for a word, if there is one. */
+/** Returns the lines that show the command for a cell's trace; none if the cell has no trace. */
 function commandsOf({ column, property, word, checks }: TableCell): StyledText[][] {
   const shown = checks.find(({ trace }) => trace !== null)
   if (shown === undefined || word === null) return []
   return [[[span(`  ${visible(column)}: ${visible(word)}`)], [span(`    ${commandFor(shown, property)}`, 'dim')]]]
 }
 
+/** Returns the `check` command that reproduces a cell's counterexample or witness. */
 function commandFor({ constants: given, bugs, verdict }: CellCheck, property: string): string {
   const isWitness = verdict === 'holds'
   const defaults = program(stores).constants

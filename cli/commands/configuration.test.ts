@@ -12,7 +12,7 @@ const [lease, other, trace, log] = [inFolder('Lease.tla'), inFolder('other.cfg')
 copyFileSync('examples/tla/Lease.tla', lease)
 writeFileSync(other, readFileSync('examples/tla/Lease.cfg', 'utf8').replace('Fencing = TRUE', 'Fencing = FALSE'))
 
-it('commands take the configuration that --config names, where there is none beside the specification', async () => {
+it('list, check, show, replay and validate use the configuration that --config names', async () => {
   expect(await runCli(['list', lease])).toMatchObject({ status: 2, stderr: expect.stringContaining('Lease.cfg: file not found') })
   expect(await runCli(['list', lease, '--config', other])).toMatchObject({ status: 0, stdout: expect.stringMatching(/Fencing\W+false/) })
   expect((await runCli(['check', lease, '--config', other, '--out', trace])).status).toBe(1)
@@ -27,6 +27,6 @@ it.each([
   [['show', trace], '--config needs the specification that it is for; add --model with its .tla file'],
   [['explore', 'raft'], '--config is for TLA+ specifications, whose names end in .tla; remove it'],
   [['list'], '--config is for TLA+ specifications, whose names end in .tla; remove it'],
-])('%j has no use for it', async (command, message) => {
+])('%j rejects --config without a TLA+ specification', async (command, message) => {
   expect(await runCli([...command, '--config', other])).toMatchObject({ status: 2, stderr: `error: ${message}\n` })
 })

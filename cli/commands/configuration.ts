@@ -1,9 +1,12 @@
-/** `--config`, which becomes part of the name of a specification, so that traces, queues and printed commands need to know nothing of it. */
+/**
+ * The `--config` option. It is folded into the model name as `Spec.tla#file.cfg`, so traces, queue jobs and printed commands need no
+ * separate field for it.
+ */
 import { dirname, relative } from 'node:path'
 import type { Command as Commander } from 'commander'
 import { UserError } from '../../core/errors.ts'
 
-/** Adds the option to a command whose model is its argument, or else is given by `--model`. */
+/** Adds `--config` to a command. `model` states whether the command takes its model as the first argument or from `--model`. */
 export function withConfiguration(command: Commander, model: 'argument' | 'option'): Commander {
   return command
     .option('--config <file>', 'configuration of a TLA+ specification (default: the .cfg file beside it)')
@@ -16,7 +19,7 @@ export function withConfiguration(command: Commander, model: 'argument' | 'optio
     })
 }
 
-/** The path of the configuration is relative to the specification. */
+/** Returns `name#configuration`, with the configuration's path relative to the specification. */
 function configured(name: string | undefined, configuration: string): string {
   if (/\.tla#/i.test(name ?? '')) throw new UserError('bad-option', `${name} names a configuration already; remove --config`)
   if (name === undefined || !/\.tla$/i.test(name))

@@ -26,13 +26,13 @@ export default defineModel({
 `
 
 describe('counterpoint explore', () => {
-  it('prints the address, and ends with status 0 at Ctrl-C', async () => {
+  it('prints the URL, and exits with 0 on Ctrl-C', async () => {
     const { status, stdout, stderr } = await runCli(['explore', 'raft', '--set', 'servers=2'], { interruptsAt: [0] })
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' })
     expect(stdout).toMatch(/^exploring raft; press Ctrl-C to stop\nhttp:\/\/127\.0\.0\.1:\d+\/\?token=[\w-]{32}\n$/)
   })
 
-  it.each(['path=0.2.1', '#path=0.2.1', 'http://127.0.0.1:1/?token=gone#path=0.2.1'])('begins where %s leads', async (link) => {
+  it.each(['path=0.2.1', '#path=0.2.1', 'http://127.0.0.1:1/?token=gone#path=0.2.1'])('starts at the state of the link %s', async (link) => {
     const { stdout } = await runCli(['explore', 'raft', '--at', link], { interruptsAt: [0] })
     expect(stdout).toMatch(/\?token=[\w-]+#path=0\.2\.1\n$/)
   })
@@ -47,14 +47,14 @@ describe('counterpoint explore', () => {
     [['explore', 'raft', '--out', 'nowhere'], /^error: --out nowhere: folder not found; create it first/],
     [['explore', 'raft', '--port', '0'], /Expected a whole number of at least 1/],
     [['explore', 'raft', '--port', '65536'], /^error: --port 65536: not a port; choose one from 1 to 65535/],
-  ])('refuses %j in one line', async (argv, said) => {
+  ])('rejects %j with a one-line error', async (argv, said) => {
     const { status, stdout, stderr } = await runCli(argv, { interruptsAt: [0] })
     expect({ status, stdout }).toEqual({ status: 2, stdout: '' })
     expect(stderr).toMatch(said)
     expect(stderr.trimEnd()).not.toContain('\n')
   })
 
-  it('refuses a port that is taken, in one line', async () => {
+  it('rejects a port that is in use with a one-line error', async () => {
     const server = createServer().listen(0, '127.0.0.1')
     await new Promise((done) => server.once('listening', done))
     const { port } = server.address() as AddressInfo
@@ -66,7 +66,7 @@ describe('counterpoint explore', () => {
     server.close()
   })
 
-  it("saves a trace of a user's model so that show and replay find the model from wherever the trace lies", async () => {
+  it("saves traces of a user's model so that show and replay find the model from any directory", async () => {
     const [models, traces] = [join(folder, 'models'), join(folder, 'work', 'traces')]
     mkdirSync(models)
     mkdirSync(traces, { recursive: true })
@@ -106,7 +106,7 @@ describe('counterpoint explore', () => {
     expect(lasso).toContain('✗ no state of this execution satisfies it: steps 1 to 2 repeat forever\n  two is violated')
   })
 
-  it('replays a lasso that violates nothing as it replays a path', async () => {
+  it('replays a lasso that violates no property, and rejects one whose loop does not close', async () => {
     const session = new ExplorerSession(program(tokenRing))
     const path = session.walker.continued(
       [0],
@@ -126,7 +126,7 @@ describe('counterpoint explore', () => {
     expect(refused.stderr).toContain('its last state differs from the state after step 1')
   })
 
-  it('saves paths that show and replay take', async () => {
+  it('saves paths that show and replay accept', async () => {
     const session = new ExplorerSession(program(raft))
     const { text } = (await session.answer('trace', { path: [0, 0, 1] }, new AbortController().signal)) as TraceAnswer
     writeFileSync(join(folder, 'trace.json'), text)

@@ -1,4 +1,4 @@
-/** `counterpoint explore`: walks the state space of a model in a browser. */
+/** `counterpoint explore`: serves an interactive state space explorer to a browser. */
 import { join } from 'node:path'
 import type { TraceDocument } from '../../api/traces.ts'
 import { program } from '../../checker/index.ts'
@@ -78,13 +78,15 @@ async function explore(name: string, { set = [], bug = [], property = [], ...fla
   return exitStatus.holds
 }
 
-/** A name that every shell and file system takes. */
+/** Returns a file name that is safe in every shell and file system. */
 function traceName(model: string): string {
   const plain = model.replace(/[^\w-]+/g, '-').replace(/^-+/, '')
   return `${plain.slice(0, 60) || 'model'}-trace.json`
 }
 
-/** The place of a link, which is all of it that outlives a server. */
+/**
+ * Validates and returns the fragment of an explorer link. The fragment identifies the state; the port and token change with each session.
+ */
 function hashOf(link: string): string {
   const place = link.slice(link.indexOf('#') + 1)
   if (/(?:^|&)path=\d+(?:\.\d+)*(?:&|$)/.test(place) && /^[\w.&=~:-]*$/.test(place)) return `#${place}`

@@ -16,7 +16,7 @@ afterAll(() => rmSync(folder, { recursive: true }))
 const untimed = (text: string): string => text.replaceAll(/\d+\.\d+ s\b/g, '? s').replaceAll(folder, 'FOLDER')
 
 describe('counterpoint fuzz', () => {
-  it('exits with 0 where no walk diverges, and says what was covered', async () => {
+  it('exits with 0 and reports action coverage when no walk diverges', async () => {
     const { status, stdout, stderr } = await runCli(['fuzz', lease, '--on', './right.ts', '--seed', '5'], { cwd })
     expect([status, stderr]).toEqual([0, ''])
     expect(untimed(stdout)).toMatchInlineSnapshot(`
@@ -33,7 +33,7 @@ describe('counterpoint fuzz', () => {
     `)
   })
 
-  it('prints no password', async () => {
+  it('redacts the password of --target', async () => {
     const on = join(folder, 'remote.mjs')
     const index = JSON.stringify(resolve(import.meta.dirname, '../../api/traces.ts'))
     const text = `import { targetNamed } from ${index}
@@ -48,7 +48,7 @@ export default { ...yjs, open: ({ url, ...options }, ...rest) => yjs.open(option
     expect(stdout).toMatch(/^reproduce: .*--target http:\/\/ada@localhost:1 /m)
   })
 
-  it('exits with 1 where one does, and keeps the smallest, which replay takes again', async () => {
+  it('exits with 1 when a walk diverges, and saves a minimized walk that replay reproduces', async () => {
     const out = join(folder, 'diverged.json')
     const { status, stdout } = await runCli(['fuzz', lease, '--on', './wrong.ts', '--seed', '5', '--out', out], { cwd })
     expect(status).toBe(1)
@@ -85,7 +85,7 @@ export default { ...yjs, open: ({ url, ...options }, ...rest) => yjs.open(option
     })
   })
 
-  it('keeps a walk that can be looked at, and that the model allows', async () => {
+  it('saves a walk that show draws and the model allows', async () => {
     const out = join(folder, 'walk.json')
     await runCli(['fuzz', lease, '--on', './wrong.ts', '--seed', '5', '--out', out], { cwd })
     const replayed = await runCli(['replay', out], { cwd })
@@ -107,7 +107,7 @@ export default { ...yjs, open: ({ url, ...options }, ...rest) => yjs.open(option
     expect(shown.stdout).toContain('≠ diverged: HastyLeaseLock: release(2): shows null; the model allows shows 1')
   })
 
-  it('does the same again by the command that it prints', async () => {
+  it('prints a command that reproduces the divergence', async () => {
     const first = await runCli(['fuzz', lease, '--on', './wrong.ts', '--seed', '3', '--steps', '4'], { cwd })
     const command = /^reproduce: counterpoint (.*)$/m.exec(first.stdout)?.[1] ?? ''
     expect(command).toMatch(/^fuzz \.\/lease-model\.ts --on \.\/wrong\.ts --runs 1 --steps 4 --seed \d+$/)
@@ -132,7 +132,7 @@ export default { ...yjs, open: ({ url, ...options }, ...rest) => yjs.open(option
     })
   })
 
-  it('ends at Ctrl-C with what is known', async () => {
+  it('reports an inconclusive result on Ctrl-C', async () => {
     const { status, stdout } = await runCli(['fuzz', lease, '--on', './right.ts'], { cwd, interruptsAt: [0] })
     expect(status).toBe(130)
     expect(stdout).toContain('? inconclusive: it was interrupted')
@@ -151,7 +151,7 @@ export default { ...yjs, open: ({ url, ...options }, ...rest) => yjs.open(option
     [[lease, '--on', './right.ts', '--set', 'clients'], '--set clients: expected name=value'],
     [[lease, '--on', './right.ts', '--out', './none/x.json'], 'error: --out ./none/x.json: folder ./none not found; create it first'],
     [[lease, '--on', './right.ts', '--runs', '0'], 'Expected a whole number of at least 1'],
-  ])('refuses %j', async (args, message) => {
+  ])('rejects %j', async (args, message) => {
     const { status, stderr } = await runCli(['fuzz', ...args], { cwd })
     expect([status, stderr.trim().split('\n').length]).toEqual([2, 1])
     expect(stderr).toContain(message)

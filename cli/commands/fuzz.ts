@@ -1,4 +1,4 @@
-/** `counterpoint fuzz`: takes random walks of a model on an implementation, and compares the outcome of every step with the model. */
+/** `counterpoint fuzz`: runs random walks of a model on an implementation, and compares the outcome of every step with the model. */
 
 import { type FuzzProgress, type FuzzResult, fuzz, showFuzz, targets } from '../../api/traces.ts'
 import { UserError } from '../../core/errors.ts'
@@ -95,7 +95,7 @@ function progressText({ phase, walks, steps }: FuzzProgress, runs: number): stri
   return `${'█'.repeat(done)}${'░'.repeat(barWidth - done)} ${counted(walks)} of ${plural(runs, 'walk')}, ${plural(steps, 'step')}`
 }
 
-/** The commands that do it again: of a divergence, its walk alone. */
+/** Returns the `replay` and `reproduce` lines. After a divergence, the latter runs only the diverging walk. */
 function hints(model: string, flags: Flags, { divergence, seed }: FuzzResult): string {
   const { set = [], bug = [], runs, steps, out } = flags
   const options: readonly CommandOption[] = [

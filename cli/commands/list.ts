@@ -1,4 +1,4 @@
-/** `counterpoint list`: what there is to check. */
+/** `counterpoint list`: lists the bundled models, or describes one model. */
 import {
   type Bug,
   type ConstantInfo,
@@ -53,7 +53,7 @@ export const defineList: Command = (command, io, end) => {
     })
 }
 
-/** A model by its name or file; or all that people call so, such as "split brain"; or else all whose pages say it. */
+/** Resolves a query, in this order: as a model name or file, as a topic such as "split brain", and by full-text search. */
 async function modelsFor(name: string, cwd: string): Promise<readonly Model[]> {
   if (looksLikeFile(name) || models.some((model) => model.name === name)) return [await checkedModel(name, cwd)]
   const called = modelsCalled(name)
@@ -61,7 +61,7 @@ async function modelsFor(name: string, cwd: string): Promise<readonly Model[]> {
   return found.length > 0 ? found : [await checkedModel(name, cwd)]
 }
 
-/** Whether a model says something of itself, its known bugs or its tables. */
+/** Returns whether the text occurs in the description of the model, its known bugs or its tables. */
 function says({ about, source, covers, omits, bugs, tables }: Model, text: string): boolean {
   const sentences = [about, source, ...covers, ...Object.entries(omits).flat()]
   const ofBugs = Object.entries(bugs).flatMap(([name, bug]) => [name, bug.about, bug.source ?? ''])
@@ -69,7 +69,7 @@ function says({ about, source, covers, omits, bugs, tables }: Model, text: strin
   return [...sentences, ...ofBugs, ...ofTables].some((one) => mentions(one, text))
 }
 
-/** Models by theme, a line each. */
+/** Formats the models grouped by theme, with one entry each. */
 function contents(chosen: readonly Model[], { width, colour }: Printing): string {
   const margin = Math.max(...chosen.map(({ name }) => textWidth(name))) + 4
   const blocks = Object.entries(themes).flatMap(([theme, named]): StyledText[][] => {
@@ -83,7 +83,7 @@ function contents(chosen: readonly Model[], { width, colour }: Printing): string
   return printed([...blocks.flat(), ...more], colour)
 }
 
-/** Tests have seen that the tables of this package fit their models; those of a user may not. */
+/** Loads a model. Validates its tables only if it is a user's model, since the tests cover the bundled ones. */
 async function checkedModel(name: string, cwd: string): Promise<Model> {
   const { model, file } = await loadModel(name, cwd)
   if (file !== null) requireTables(model)
@@ -148,7 +148,7 @@ function text(model: Described, { width, colour }: Printing): string {
   return printed([...title, ...sections.flat()], colour)
 }
 
-/** One below the other, each from a new line. */
+/** Formats a section as a bulleted list. */
 function sentences(name: string, texts: readonly string[], width: number): StyledText[] {
   return section(
     name,
@@ -157,7 +157,7 @@ function sentences(name: string, texts: readonly string[], width: number): Style
   )
 }
 
-/** Names to the left and what they mean beside them, or below where the name is long. */
+/** Formats a section as two columns of names and descriptions. A long name pushes its description to the next line. */
 function section(name: string, entries: readonly (readonly [string, string])[], width: number): StyledText[] {
   const margin = 14
   const column = Math.min(Math.max(0, ...entries.map(([entry]) => textWidth(entry) + 2)), 24)

@@ -20,7 +20,7 @@ export default defineModel({
 })
 `
 
-describe('counterpoint, of what happens in the end,', () => {
+describe('liveness properties in the CLI', () => {
   let folder = ''
   beforeAll(() => {
     folder = mkdtempSync(join(tmpdir(), 'counterpoint-liveness-'))
@@ -34,7 +34,7 @@ describe('counterpoint, of what happens in the end,', () => {
     expect(ring?.properties.map(({ kind }) => kind)).toEqual(['always', 'sometimes', 'leadsTo', 'leadsTo', 'leadsTo', 'alwaysEventually'])
   })
 
-  it('checks, saves the lasso, and replays it', async () => {
+  it('finds a lasso, saves it and replays it', async () => {
     const checked = await runCli(['check', 'token-ring', '--bug', 'token-kept', '--property', 'node0GetsIn', '--out', 'lasso.json'], {
       cwd: folder,
     })
@@ -52,7 +52,7 @@ describe('counterpoint, of what happens in the end,', () => {
     expect(JSON.parse(stdout)).toMatchObject({ kind: 'leadsTo', verdict: 'violated', steps: 5, loop: 2, refused: null })
   })
 
-  it('leaves fairness aside when asked to, and says so wherever the result is repeated', async () => {
+  it('ignores fairness with --no-fairness, and includes the flag in the reproduce command', async () => {
     const { status, stdout } = await runCli(['check', 'peterson', '--no-fairness', '--property', 'process1GetsIn'])
     expect(status).toBe(1)
     expect(stdout).toContain('fairness   ignored')
@@ -61,7 +61,7 @@ describe('counterpoint, of what happens in the end,', () => {
     expect((await runCli(['check', 'peterson', '--property', 'process1GetsIn'])).status).toBe(0)
   })
 
-  it('leaves it open where an execution leaves the boundary, and names the action, in a table too', async () => {
+  it('is inconclusive and names the action when an execution leaves the boundary, also in a table', async () => {
     writeFileSync(join(folder, 'tickets.ts'), tickets)
     const { status, stdout } = await runCli(['check', 'tickets.ts'], { cwd: folder })
     expect(status).toBe(3)
@@ -71,7 +71,7 @@ describe('counterpoint, of what happens in the end,', () => {
     expect(table.stdout.replaceAll(/\s+/g, ' ')).toContain('by draw, and the states outside are not explored: all (served)')
   })
 
-  it('does not let walks decide it', async () => {
+  it('is inconclusive when random walks find no violation', async () => {
     const { status, stdout } = await runCli([
       'check',
       'peterson',

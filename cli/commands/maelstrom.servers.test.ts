@@ -1,4 +1,4 @@
-/** `counterpoint maelstrom`: exit statuses, files and what is left behind. */
+/** Tests the exit statuses, output files and process cleanup of `counterpoint maelstrom`. */
 import { spawn } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -18,7 +18,7 @@ afterAll(() => {
 const maelstrom = (...args: readonly string[]) => runCli(['maelstrom', ...args], { cwd: folder })
 
 describe('counterpoint maelstrom', () => {
-  it('exits with 0 where nothing is wrong, and says by which clock', async () => {
+  it('exits with 0 and names the clock when there is no violation', async () => {
     const { status, stdout } = await maelstrom(
       '--bin',
       example('lin-kv-proxy.mjs'),
@@ -35,7 +35,7 @@ describe('counterpoint maelstrom', () => {
     )
   })
 
-  it('exits with 1 where a cache is stale, shows why, and writes a schedule that shows it again', async () => {
+  it('exits with 1 for a stale cache, and saves a schedule that reproduces the violation', async () => {
     const bin = ['--bin', example('lin-kv-cached.mjs'), '--workload', 'lin-kv']
     const { status, stdout } = await maelstrom(...bin, '--nodes', '2', '--ops', '12', '--out', 'stale.json')
     expect(status).toBe(1)
@@ -63,7 +63,7 @@ describe('counterpoint maelstrom', () => {
     ])
   })
 
-  it('exits with 3 where the time is up', async () => {
+  it('exits with 3 at the time limit', async () => {
     const { status, stdout } = await maelstrom(
       '--bin',
       example('broadcast.mjs'),
@@ -77,7 +77,7 @@ describe('counterpoint maelstrom', () => {
     expect([status, stdout.split('\n')[0]]).toEqual([3, '? inconclusive: the time limit was reached after 0 of 20 schedules, without a'])
   })
 
-  it('hands what is behind -- to the program', async () => {
+  it('passes the arguments after -- to the program', async () => {
     const bin = programs.node(`node.on('generate', () => ({ type: 'generate_ok', id: process.argv[2] }))`)
     const { status, stdout } = await maelstrom('--bin', bin, '--workload', 'unique-ids', '--ops', '2', '--', '--same')
     expect(status).toBe(1)
@@ -119,7 +119,7 @@ describe('counterpoint maelstrom', () => {
     expect(stderr.trim().split('\n')).toHaveLength(1)
   })
 
-  it('helps, in lines that fit', async () => {
+  it('prints help with examples in at most 100 columns', async () => {
     const { status, stdout } = await maelstrom('--help')
     expect([status, stdout.includes('Examples:\n  counterpoint maelstrom ')]).toEqual([0, true])
     for (const line of stdout.split('\n')) expect(line.length, line).toBeLessThanOrEqual(100)
@@ -133,7 +133,7 @@ describe('counterpoint maelstrom', () => {
     expect(status).toBe(130)
   })
 
-  it('leaves no node behind when it is killed itself', async () => {
+  it('leaves no node process running when it is killed', async () => {
     const said = join(folder, 'pids')
     const bin = programs.node(`
       import { appendFileSync } from 'node:fs'

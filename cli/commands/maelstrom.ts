@@ -124,7 +124,7 @@ function ran(
   return runMaelstrom({ bin, args, workload, ...rest, ...common })
 }
 
-/** Arguments of an interpreter are files, too. */
+/** Treats the arguments as input files too, because `bin` may be an interpreter. */
 function programFiles(bin: string | undefined, args: readonly string[]): readonly InputFile[] {
   return [bin, ...args].map((file): InputFile => ['program', file])
 }

@@ -1,4 +1,4 @@
-/** Servers that a replay has started end with it, whatever ends it: Ctrl-C, or the death of the process. Runs the build, as users do. */
+/** Tests that the servers of a replay stop when the built CLI is interrupted or killed. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
@@ -15,16 +15,16 @@ import { binary } from '../testing/process.ts'
 import { hasProcessList, processesOf, type RunningProcess, segmentsOf } from '../testing/processes.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'counterpoint-ends-'))
-// Some servers are run by users of their own.
+// Some servers run as a different user.
 chmodSync(folder, 0o755)
 
 interface Started {
   readonly title: string
   readonly on: string
-  /** What to install; null where it is there. */
+  /** The installation hint; null if the server is installed. */
   readonly missing: string | null
   readonly trace: keyof typeof traces
-  /** What the command of a server begins with, and how many there are. */
+  /** Matches the command line of a server process. */
   readonly server: RegExp
   readonly servers: number
 }
@@ -56,7 +56,7 @@ const started: readonly Started[] = [
   of('zookeeper', 'two-holders', /QuorumPeerMain/, 3),
 ]
 
-/** One target for each kind of server: what is left of a run depends on little else. */
+/** One target for each server program, since cleanup hardly depends on anything else. */
 const kinds = started.filter(({ server }, i) => started.findIndex((other) => other.server === server) === i)
 const titleOf = ({ title, missing }: Started): string => (missing === null ? title : `${title} (skipped: ${missing})`)
 
@@ -72,13 +72,13 @@ afterAll(() => rmSync(folder, { recursive: true }))
 
 interface Running {
   readonly child: ChildProcess
-  /** Its folder for what is temporary. */
+  /** The replay's TMPDIR. */
   readonly own: string
-  /** Of its servers. */
+  /** The PIDs of its servers. */
   readonly pids: readonly number[]
 }
 
-/** A replay that goes on until it is ended, once its servers run. */
+/** Starts a practically endless replay, and returns once its servers are running. */
 async function running({ title, on, trace, server, servers }: Started, how: string): Promise<Running> {
   const own = join(folder, `${title} ${how}`.replaceAll(/\W+/g, '-'))
   mkdirSync(own)
@@ -91,7 +91,7 @@ async function running({ title, on, trace, server, servers }: Started, how: stri
   })
   const isThere = ({ parent, command }: RunningProcess): boolean => parent === child.pid && server.test(command)
   const pids = (): number[] => processesOf(own).flatMap((one) => (isThere(one) ? [one.pid] : []))
-  // One of PostgreSQL runs once it has the memory that it would leave behind.
+  // Wait for PostgreSQL's shared memory segment, which is one of the resources that could leak.
   const ready = (): readonly number[] => (server === postgres ? segmentsOf(pids()) : pids())
   try {
     await until(

@@ -1,4 +1,4 @@
-/** Replays on libraries that run in this process; those on servers are beside the servers. */
+/** Tests replays on in-process libraries. Replays on servers are tested in the `.servers.test.ts` files. */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -19,13 +19,13 @@ describe.skipIf(missing.length > 0)(`counterpoint replay --on${missing.length > 
   })
   afterAll(() => rmSync(folder, { recursive: true }))
 
-  it('exits with 1 where the trace is reproduced, 0 where it is prevented, 3 where it goes another way', async () => {
+  it('exits with 1 if the trace is reproduced, 0 if it is prevented, and 3 if it diverges', async () => {
     expect(await replay('votes-counted-not-voters.json', '--on', 'liferaft')).toMatchObject({ status: 1, stderr: '' })
     expect(await replay('votes-counted-not-voters.json', '--on', 'coaty-raft')).toMatchObject({ status: 0, stderr: '' })
     expect(await replay('vote-not-persisted.json', '--on', 'liferaft')).toMatchObject({ status: 3, stderr: '' })
   })
 
-  it('tells as JSON what was done, and writes what was seen', async () => {
+  it('prints the steps as JSON and saves the observed history', async () => {
     const { stdout } = await replay('one-entry.json', '--on', 'yjs', '--level', 'one entry', '--json', '--out', 'seen.edn')
     const { verdict, steps, judged } = JSON.parse(stdout) as { verdict: string; steps: { isAllowed: boolean }[]; judged: object }
     expect({ verdict, judged }).toEqual({
@@ -36,7 +36,7 @@ describe.skipIf(missing.length > 0)(`counterpoint replay --on${missing.length > 
     expect(readFileSync(join(folder, 'seen.edn'), 'utf8')).toContain('{:process "replica 1", :type :ok, :f :read, :value 1, :index 11}')
   })
 
-  it('records the run as a trace that show draws beside the model and replay takes again, and as a page', async () => {
+  it('records the run as a trace that show and replay accept, and as an HTML report', async () => {
     const args = ['--on', 'coaty-raft', '--record', 'real.json', '--html', 'real.html']
     const { stdout } = await replay('votes-counted-not-voters.json', ...args)
     const { real } = readTrace(readFileSync(join(folder, 'real.json'), 'utf8'), 'real.json')
@@ -54,7 +54,7 @@ describe.skipIf(missing.length > 0)(`counterpoint replay --on${missing.length > 
     [['one-entry.json', '--on', 'yjs', '--target', 'http://localhost'], 'yjs runs in this process; remove --target'],
     [['one-entry.json', '--on', 'yjs', '--keep'], 'yjs runs in this process; remove --keep'],
     [['vote-not-persisted.json', '--on', 'liferaft', '--level', 'any'], 'liferaft: unknown level "any"; none are declared'],
-  ])('refuses %j', async ([file = '', ...args], message) => {
+  ])('rejects %j', async ([file = '', ...args], message) => {
     const { status, stderr } = await replay(file, ...args)
     expect(status).toBe(2)
     expect(stderr).toContain(message)

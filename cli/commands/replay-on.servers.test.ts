@@ -21,21 +21,21 @@ const refusal = async (...args: string[]): Promise<string> => {
   return stderr.trim().replace(/^error: /, '')
 }
 
-describe('counterpoint replay --on refuses, in one line,', () => {
-  it('targets that there are not, and levels that they have not', async () => {
+describe('counterpoint replay --on rejects', () => {
+  it('an unknown target or level', async () => {
     expect(await refusal(lostUpdate, '--on', 'oracle')).toMatch(/^unknown target "oracle"; expected one of postgres, mariadb, /)
     expect(await refusal(lostUpdate, '--on', 'postgres', '--level', 'snapshot')).toBe(
       'postgres: unknown level "snapshot"; expected one of read committed, read uncommitted, repeatable read, serializable',
     )
   })
 
-  it('traces of models that the target knows nothing of', async () => {
+  it('a trace of a model that the target does not support', async () => {
     const file = join(folder, 'raft.json')
     await runCli(['check', 'raft', '--bug', 'vote-not-persisted', '--out', file])
     expect(await refusal(file, '--on', 'postgres')).toBe('--on postgres replays traces of transactions; this trace is of raft')
   })
 
-  it('flags that are for real systems where there is none, servers that are not there, and files that cannot be written', async () => {
+  it('--level without --on, an unreachable server, and an unwritable output file', async () => {
     expect(await refusal(lostUpdate, '--level', 'serializable')).toBe(
       '--level requires a real system; name one with --on, or remove --level',
     )
@@ -49,7 +49,7 @@ describe('counterpoint replay --on refuses, in one line,', () => {
 const noRedis = targetNamed('redis-lock').missing()
 
 describe.skipIf(noRedis !== null)(`counterpoint replay --on redis-lock${noRedis === null ? '' : ` (skipped: ${noRedis})`}`, () => {
-  it('has nothing to keep of a private server', async () => {
+  it('rejects --keep for a private server', async () => {
     const file = join(folder, 'holders.json')
     await runCli(['check', 'chubby', '--bug', 'no-sequencer-check', '--property', 'ordered', '--out', file])
     expect(await refusal(file, '--on', 'redis-lock', '--keep')).toBe(
@@ -57,7 +57,7 @@ describe.skipIf(noRedis !== null)(`counterpoint replay --on redis-lock${noRedis 
     )
   })
 
-  it('heads its picture within the width', async () => {
+  it('fits the diagram and its heading in 80 columns', async () => {
     const { stdout } = await runCli(['replay', join(folder, 'holders.json'), '--on', 'redis-lock', '--level', 'Redlock'])
     expect(Math.max(...stdout.split('\n').map(({ length }) => length))).toBeLessThanOrEqual(80)
   })
@@ -66,7 +66,7 @@ describe.skipIf(noRedis !== null)(`counterpoint replay --on redis-lock${noRedis 
 const missing = targetNamed('postgres').missing()
 
 describe.skipIf(missing !== null)(`counterpoint replay --on postgres${missing === null ? '' : ` (skipped: ${missing})`}`, () => {
-  it('reproduces, and writes what the clients saw, which verify judges in the same way', async () => {
+  it('reproduces a lost update, and saves a client history in which verify finds it too', async () => {
     const history = join(folder, 'history.edn')
     const { status, stdout } = await runCli(['replay', lostUpdate, '--on', 'postgres', '--out', history])
     expect(status).toBe(1)
@@ -95,14 +95,14 @@ describe.skipIf(missing !== null)(`counterpoint replay --on postgres${missing ==
     expect([verified.status, verified.stdout.includes('lost-update')]).toEqual([1, true])
   })
 
-  it('is prevented at a level that has no lost updates, and says so as JSON', async () => {
+  it('reports in JSON that repeatable read prevents the lost update', async () => {
     const { status, stdout } = await runCli(['replay', lostUpdate, '--on', 'postgres', '--level', 'repeatable read', '--json'])
     const { steps, ...document } = JSON.parse(stdout)
     expect([status, document]).toMatchObject([0, { verdict: 'prevented', step: 7, kept: null, judged: null }])
     expect(steps.at(-1)).toMatchObject({ step: 7, outcome: { kind: 'error', code: '40001' }, isAllowed: false })
   })
 
-  it('takes a trace so often as told, from the initial state each time, and records what the server said of its own state', async () => {
+  it('replays --runs times from the initial state, and records the committed state of the server', async () => {
     const record = join(folder, 'record.json')
     const { status, stdout } = await runCli(['replay', lostUpdate, '--on', 'postgres', '--runs', '3', '--record', record])
     expect([status, stdout.includes('\n3 runs: 3 reproduced\n')]).toEqual([1, true])
@@ -114,7 +114,7 @@ describe.skipIf(missing !== null)(`counterpoint replay --on postgres${missing ==
     expect((await runCli(['show', record])).status).toBe(0)
   })
 
-  it('leaves what it made where it is, if asked to, and nothing otherwise', async () => {
+  it('keeps the server directory with --keep', async () => {
     const { stdout } = await runCli(['replay', lostUpdate, '--on', 'postgres', '--keep', '--json'])
     const kept = /in (\S+)$/.exec(JSON.parse(stdout).kept)?.[1] ?? ''
     expect(existsSync(kept)).toBe(true)

@@ -1,4 +1,4 @@
-/** `counterpoint replay --on`: takes the steps of a trace on a real system. */
+/** `counterpoint replay --on`: executes the steps of a trace on a real system. */
 import { dirname, resolve } from 'node:path'
 import {
   ReadyTarget,
@@ -54,7 +54,7 @@ const statuses: Readonly<Record<RealVerdict, number>> = {
 }
 
 export interface RealRequest {
-  /** The file of the trace, as the user named it. */
+  /** The path of the trace, as the user wrote it. */
   readonly file: string
   readonly replayed: OpenedTrace
   readonly flags: RealFlags
@@ -79,10 +79,10 @@ export async function replayOnTarget({ file, replayed, flags, json }: RealReques
     const scenario = scenarioOf(target, replayed)
     const runs = await replays({ target, ready, scenario, replayed, count: flags.runs ?? 1 }, interrupted.signal)
     const [first] = runs
-    // Ctrl-C reaches what is being started, too, and ends it.
+    // Ctrl-C also reaches a server that is still starting, and stops it.
     if (first === undefined) return exitStatus.interrupted
     const run = runs.find(({ verdict }) => verdict !== first.verdict) ?? first
-    // A walk may have ended on another branch.
+    // A walk may take a different branch than the trace, so its remaining steps are omitted.
     const recorded = recordedRun(run, replayed.trace.kind === 'path' ? { steps: [] } : scenario)
     const kept = keep ? ready.where : null
     const { warnings } = ready
@@ -112,7 +112,7 @@ interface Repeated {
   readonly count: number
 }
 
-/** None, where the target could not be opened before Ctrl-C. */
+/** Replays the scenario up to `count` times. Returns no runs if Ctrl-C arrives before the target is ready. */
 async function replays({ target, ready, scenario, replayed, count }: Repeated, signal: AbortSignal): Promise<readonly RealRun[]> {
   const runs: RealRun[] = []
   while (runs.length < count && !(signal.aborted && runs.length > 0)) {
@@ -123,7 +123,7 @@ async function replays({ target, ready, scenario, replayed, count }: Repeated, s
           ? await walkOn(target, { adapter, begin }, replayed, signal)
           : await replayOn(adapter, scenario, { signal, begin })
       runs.push(run)
-      // What has kept this one from a verdict, such as a server that is gone, would keep the others.
+      // The cause, such as a server that has died, would also affect the remaining runs.
       if (run.verdict === 'inconclusive') break
     } catch (error) {
       if (signal.aborted) break
@@ -166,7 +166,7 @@ function documentOf({ target, scenario, verdict, reason, at, steps, history, jud
   }
 }
 
-/** Writes what the flags ask for, and says what that is. */
+/** Writes the files of `--out`, `--record` and `--html`, and returns a line of output for each. */
 function saved({ file, replayed, flags }: RealRequest, run: RealRun, recorded: RecordedRun, warnings: readonly string[], io: Io): string[] {
   const { out, record, html } = flags
   const said: string[] = []
@@ -193,7 +193,7 @@ function saved({ file, replayed, flags }: RealRequest, run: RealRun, recorded: R
   return said
 }
 
-/** On what the steps are taken. */
+/** Returns the options that select the target, for a printed command. The password is redacted. */
 export function targetOptions({ on, level, target }: RealFlags): readonly CommandOption[] {
   return [
     ['--on', on],

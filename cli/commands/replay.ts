@@ -1,4 +1,4 @@
-/** `counterpoint replay`: re-executes a trace in its model, and tells whether what it shows still occurs. */
+/** `counterpoint replay`: re-executes a trace in its model, and reports whether its violation or witness still occurs. */
 
 import { findingText, type Replay, targets } from '../../api/traces.ts'
 import type { Verdict } from '../../checker/index.ts'
@@ -53,7 +53,7 @@ Examples:
 Exit status: 0 the violation no longer occurs, 1 it still does, 2 the trace does not fit the model.
 On a real system: 0 prevented, 1 reproduced, 3 diverged from the model, or inconclusive.`
 
-/** A witness that is gone does not mean that there is none: that would take a check. */
+/** A trace that no longer witnesses a `sometimes` property is inconclusive, because another trace still might. */
 function verdictOf({ trace, finding }: Replay): Verdict {
   if (trace.kind === 'path') return 'holds'
   if (trace.kind === 'sometimes') return finding === null ? 'inconclusive' : 'holds'

@@ -1,4 +1,4 @@
-/** Judges tables by one search after the other, or by several at the same time. */
+/** Runs the searches of a model's tables, sequentially or on a job runner. */
 import { explore, type Model, type TableResult, UserError } from '../../checker/index.ts'
 import { TableJudging, type TableSearch, tableOptionNames } from '../../checker/table.ts'
 import { pick } from '../../core/collections.ts'
@@ -12,14 +12,14 @@ import { loadModel } from '../loading/load-model.ts'
 import { type ProgressLine, progressText } from '../output/progress.ts'
 import type { CheckRequest } from '../output/reproduce.ts'
 
-/** What runs searches at the same time, and after how long it takes over. */
+/** Searches run on the main thread for the first `afterMs` milliseconds, and on `runner` afterwards. */
 export interface Spreading {
   readonly runner: Runner
   readonly afterMs: number
 }
 
 /**
- * The time limit applies to all tables together.
+ * Checks the named tables, and ends the runner. The time limit applies to all tables together.
  * @param request its `model` must name a model with the same states as `model`, because other threads and processes load it by that name
  */
 export async function judgeTables(
@@ -35,7 +35,7 @@ export async function judgeTables(
   const { timeMs, ...limits } = pick(request, tableOptionNames)
   const end = performance.now() + (timeMs ?? Number.POSITIVE_INFINITY)
   const timeout = new AbortController()
-  // Not one timeout, which cannot be longer than 24 days.
+  // Poll, because `setTimeout` cannot wait longer than 24 days.
   const timer = setInterval(() => performance.now() >= end && timeout.abort(), 50)
   const signal = AbortSignal.any([interruption.signal, timeout.signal])
   const now = clock(io)

@@ -27,7 +27,7 @@ interface Flags {
   readonly tlc?: string
 }
 
-/** Files to write instead of drawing. */
+/** The export formats, by option name. */
 const forms = {
   html: (replayed: Replay | Drawable, options: TraceReportOptions): string => reportHtml(traceReport(replayed, options)),
   mermaid: traceMermaid,
@@ -73,17 +73,17 @@ function nextOf(replayed: Replay | Drawable, file: string, model: string | undef
   return afterShow({ file, model, html, isAllowed: !('outdated' in replayed), check })
 }
 
-/** The command that finds the same trace, or one like it. */
+/** Returns a command that finds this trace, or an equivalent one. */
 function commandOf({ trace }: Pick<Replay, 'trace'>, file: string, model: string | undefined): string {
   const { constants, bugs, property, kind, strategy, seed, fairness } = trace
-  // No search finds a path that shows nothing.
+  // A plain path violates and witnesses nothing, so no search would report it.
   if (kind === 'path') return `counterpoint replay ${quoted(file)}`
   return reproduceCommand({
     model: model ?? (trace.file === undefined ? trace.model : file === '-' ? trace.file : join(dirname(file), trace.file)),
     constants,
     bugs,
     ...(kind === 'sometimes' ? { witness: property } : { properties: [property] }),
-    // What somebody chose by hand, a search may well find, too.
+    // BFS can also find a violation that a user reached by hand in the explorer.
     strategy: strategy === 'by-hand' ? 'bfs' : strategy,
     ...(seed !== null && { seed }),
     ...(fairness === false && { fairness }),

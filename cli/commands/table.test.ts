@@ -14,7 +14,7 @@ const ran = (...argv: string[]) => runCli(['check', ...argv], { cwd: folder })
 const untimed = (text: string): string => text.replaceAll(/\d+\.\d+ s\b/g, '? s')
 
 describe('counterpoint check --table', () => {
-  it('prints the words under their headings, and what the columns ask', async () => {
+  it('prints the table with a legend of its columns', async () => {
     const { status, stdout, stderr } = await ran('./counter.ts', '--table')
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' })
     expect(untimed(stdout)).toMatchInlineSnapshot(`
@@ -40,12 +40,12 @@ describe('counterpoint check --table', () => {
     expect(untimed((await ran('./counter.ts', '--table', 'locks')).stdout)).toBe(untimed(stdout).replace(/--table$/m, '--table locks'))
   })
 
-  it('keeps names that are longer than their column apart from what they mean', async () => {
+  it('separates a long column name from its description in the legend', async () => {
     writeFileSync(join(folder, 'long.ts'), tableModel.replaceAll("'stuck for ever'", "'stuck for ever and a day or longer'"))
     expect((await ran('./long.ts', '--table')).stdout).toContain('stuck for ever and a day or longer  noDeadlock: ')
   })
 
-  it('names the cells that are not as expected, with a command that shows each', async () => {
+  it('lists the unexpected cells, each with a command that reproduces it', async () => {
     const { status, stdout } = await ran('./wrong.ts', '--table')
     expect(status).toBe(1)
     expect(stdout).toMatch(/^long lock +✗ not possible/m)
@@ -56,7 +56,7 @@ describe('counterpoint check --table', () => {
 `)
   })
 
-  it('says of no cell what is not certain', async () => {
+  it('marks cells as inconclusive when their search reaches a limit', async () => {
     const { status, stdout } = await ran('./counter.ts', '--table', '--max-states', '8')
     expect(status).toBe(3)
     expect(stdout).toMatch(/^long lock +not possible/m)
@@ -66,13 +66,13 @@ describe('counterpoint check --table', () => {
     expect(stdout.trimEnd().split('\n').at(-1)).toBe('reproduce: counterpoint check ./counter.ts --max-states 8 --table')
   })
 
-  it('ends when it is interrupted', async () => {
+  it('exits with 130 and lists the unfinished cells on Ctrl-C', async () => {
     const { status, stdout } = await runCli(['check', './counter.ts', '--table'], { cwd: folder, interruptsAt: [1000] })
     expect(status).toBe(130)
     expect(stdout).toContain('interrupted: no lock (lost update, stuck for ever, free); short | lock')
   })
 
-  it('is as wide as asked: words are broken at spaces, and columns go below the others', async () => {
+  it('wraps cells at spaces to fit a narrow terminal', async () => {
     const { stdout } = await runCli(['check', './counter.ts', '--table'], { cwd: folder, outputTerminal: 40, env: { NO_COLOR: '1' } })
     const lines = stdout.split('\n').slice(0, -2)
     for (const line of lines) expect(line.length).toBeLessThanOrEqual(40)
@@ -153,7 +153,7 @@ describe('counterpoint check --table', () => {
     })
   })
 
-  it('refuses what the cells say themselves', async () => {
+  it('rejects options that each cell sets itself, conflicting formats and unknown tables', async () => {
     const refusal = async (...argv: string[]): Promise<string> => {
       const { status, stdout, stderr } = await ran(...argv)
       expect({ status, stdout }, stderr).toEqual({ status: 2, stdout: '' })
@@ -181,7 +181,7 @@ describe('counterpoint check --table', () => {
 })
 
 describe('counterpoint list', () => {
-  it('shows the tables of a model, and what it covers and omits where it is asked for alone', async () => {
+  it('shows the tables, coverage and omissions of a single model', async () => {
     const { status, stdout } = await runCli(['list', './counter.ts'], { cwd: folder })
     expect(status).toBe(0)
     expect(stdout).toMatchInlineSnapshot(`

@@ -1,14 +1,14 @@
-/** The system that --on names: one that this package knows, or the default export of a user's file. */
+/** Resolves `--on` to a built-in target, or to the default export of a user's file. */
 
 import { isTarget, type Target, type TargetOptions, targetNamed } from '../../api/traces.ts'
 import { UserError } from '../../core/errors.ts'
 import { requirePosix } from '../../io/posix.ts'
 import { type ExportKind, loadDefault, looksLikeFile } from '../loading/load-model.ts'
 
-/** @throws UserError for one that there is not, that is not installed, or that has no such level */
+/** @throws UserError if the target is unknown or not installed, or does not support the level */
 export async function targetOf(name: string, options: TargetOptions, cwd: string): Promise<Target> {
   const target = looksLikeFile(name) ? await loadDefault(name, cwd, targetKind) : targetNamed(name, options)
-  // Before the check for programs: installing them would not help.
+  // Check the platform first: on an unsupported one, advice to install the server would not help.
   if (!looksLikeFile(name) && !target.isInProcess && options.url === undefined)
     requirePosix(`--on ${target.name}: a private server`, target.acceptsUrl ? 'give a server with --target, or run it in WSL' : undefined)
   const missing = options.url === undefined ? target.missing() : null

@@ -1,4 +1,4 @@
-/** Trace documents on disk: read with the model that they belong to, and written whole or not at all. */
+/** Reads trace files together with their models, and writes them atomically. */
 import { existsSync } from 'node:fs'
 import { dirname, relative, resolve, sep } from 'node:path'
 import type { Drawable, Replay, TraceDocument } from '../../api/traces.ts'
@@ -14,7 +14,7 @@ import { catalogued, type LoadedModel, loadModel } from '../loading/load-model.t
 import { fileNamedIn, type InputFile, readText, requireOutputs, saveText } from '../output/files.ts'
 
 interface Opened {
-  /** The files that were read for it. */
+  /** The files that were read, which outputs must not overwrite. */
   readonly reads: readonly InputFile[]
 }
 
@@ -22,15 +22,15 @@ export type OpenedTrace = Replay & Opened
 export type OpenedDrawing = Drawable & Opened
 
 /**
- * Reads a trace, finds its model, and re-executes it.
+ * Reads a trace, loads its model, and re-executes it.
  * @param override the model to use instead of the one that the trace names
- * @throws UserError where the file, the model or the trace is not as it should be
+ * @throws UserError if the file or the model is invalid, or the model does not allow the trace
  */
 export async function openTrace(file: string, cwd: string, override: string | undefined): Promise<OpenedTrace> {
   return executed(readDocument(file, cwd), file, cwd, override)
 }
 
-/** The same for a drawing, which a trace that its model no longer allows, or whose model is gone, may hold itself. */
+/** Like `openTrace`, but falls back to the drawing data stored in the trace if its model is missing or no longer allows it. */
 export async function openDrawing(file: string, cwd: string, override: string | undefined): Promise<OpenedTrace | OpenedDrawing> {
   const trace = readDocument(file, cwd)
   try {
@@ -60,15 +60,15 @@ async function executed(trace: TraceDocument, file: string, cwd: string, overrid
   }
 }
 
-/** What several traces came to. */
+/** The outcome of saving several traces. */
 export interface Saved {
   /** The files that were written. */
   readonly written: readonly string[]
-  /** Why the others were not. */
+  /** The error that stopped the remaining files from being written. */
   readonly failure?: unknown
 }
 
-/** Writes a trace document, with what it takes to draw it when its model has changed. */
+/** Writes a trace, with enough data to draw it even after its model has changed. */
 export function saveTrace(
   trace: TraceDocument,
   file: string,
@@ -80,7 +80,9 @@ export function saveTrace(
   saveText(writeTrace(selfContained(replay(model, located))), file, io)
 }
 
-/** Writes what a check has found, the first trace to the file that --out names and the others beside it. */
+/**
+ * Saves the traces of a check: the first to `out`, the others with the suffixes -2, -3 and so on. Returns an error instead of throwing it.
+ */
 export function saveTraces(result: CheckResult, out: string | undefined, io: Io, loaded: LoadedModel): Saved {
   if (out === undefined) return { written: [] }
   const written: string[] = []
@@ -97,7 +99,7 @@ export function saveTraces(result: CheckResult, out: string | undefined, io: Io,
   }
 }
 
-/** The name itself, or with a number, such that no file has it yet. */
+/** Returns `file`, with a numeric suffix if needed to avoid an existing file. */
 export function freeName(file: string, cwd: string): string {
   let name = file
   for (let i = 2; existsSync(resolve(cwd, name)); i++) name = file.replace(/(\.[^./\\]*)?$/, `-${i}$1`)
