@@ -1,11 +1,14 @@
-/** Lets Ctrl-C end long work in order. */
+/** Graceful Ctrl-C handling for long-running work. */
 import { clock, exitStatus, type Io } from './io.ts'
 import type { ProgressLine } from './output/progress.ts'
 
-// npx passes on the signal that the terminal has sent to everyone already: one key press, two signals.
+// npx forwards a signal that the terminal has already sent to the whole process group. Signals within this interval count as one key press.
 const echoMs = 300
 
-/** The first Ctrl-C asks the search to end; the second ends the process. */
+/**
+ * Installs a Ctrl-C handler. The first Ctrl-C aborts the returned signal; the second exits the process. `end` removes the handler.
+ * @param what completes the notice "interrupted; stopping ..."
+ */
 export function interruptible(io: Io, progress: ProgressLine, what = 'the search'): { readonly signal: AbortSignal; end(): void } {
   const controller = new AbortController()
   const now = clock(io)
@@ -21,7 +24,10 @@ export function interruptible(io: Io, progress: ProgressLine, what = 'the search
   return { signal: controller.signal, end }
 }
 
-/** Runs a generator to its end, and lets the process hear signals between its slices. */
+/**
+ * Runs a generator to completion, yielding to the event loop after each step so that signal handlers can run.
+ * @param between receives each yielded value; its result is passed back to the generator
+ */
 export async function inSlices<T, R, N>(run: Generator<T, R, N | undefined>, between: (value: T) => N | undefined): Promise<R> {
   let next = run.next(undefined)
   while (!next.done) {

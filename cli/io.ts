@@ -1,4 +1,4 @@
-/** Everything through which the command line touches the world, so that tests can run it in their own process. */
+/** The CLI's access to streams, signals and the environment. Tests substitute it to run commands in-process. */
 
 export interface Output {
   write(text: string): void
@@ -7,19 +7,19 @@ export interface Output {
 }
 
 export interface Io {
-  /** The result. */
+  /** Receives the result of the command. */
   readonly stdout: Output
-  /** Where files named `-` are written, if that is not where the result goes. */
+  /** Receives output files named `-`, if they do not go to `stdout`. */
   readonly files?: Output
   /** Progress, hints and errors. */
   readonly stderr: Output
   readonly env: Readonly<Record<string, string | undefined>>
   readonly cwd: string
-  /** Calls back on each Ctrl-C, and where the process is asked to end in another way (SIGTERM, SIGHUP), until the returned function is called. */
+  /** Calls `listener` on each SIGINT, SIGTERM or SIGHUP. Returns a function that removes it. */
   onInterrupt(listener: () => void): () => void
-  /** Milliseconds of a clock that only rises; the process's own by default. */
+  /** A monotonic clock in milliseconds. Defaults to `performance.now`. */
   readonly now?: () => number
-  /** Ends the process at once. */
+  /** Exits the process immediately. */
   exitNow(status: number): void
 }
 
@@ -31,7 +31,7 @@ export function clock({ now = () => performance.now() }: Io): () => number {
 
 const endings = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
-/** The process's own streams. A reader that goes away (`| head`) is not an error. */
+/** Returns the `Io` of the real process. A closed pipe, as with `| head`, is not an error. */
 export function processIo(): Io {
   return {
     stdout: output(process.stdout),
@@ -48,7 +48,7 @@ export function processIo(): Io {
   }
 }
 
-/** FORCE_COLOR and NO_COLOR decide where they are set (to more than nothing), as in Node itself; else whether it is a terminal. */
+/** Returns whether to use colour. As in Node, FORCE_COLOR takes precedence, then a non-empty NO_COLOR, then the terminal's capability. */
 export function hasColours({ isTTY }: Output, env: Io['env']): boolean {
   const { FORCE_COLOR: force, NO_COLOR: none, TERM: terminal } = env
   if (force !== undefined) return force !== '0' && force !== 'false'
@@ -56,12 +56,12 @@ export function hasColours({ isTTY }: Output, env: Io['env']): boolean {
   return isTTY && terminal !== 'dumb'
 }
 
-/** How wide to print: as wide as the terminal, within reason, and 80 columns elsewhere. */
+/** Returns the terminal's width clamped to between 40 and 120 columns, or 80 if the output is not a terminal. */
 export function printWidth({ isTTY, columns }: Output): number {
   return isTTY ? Math.min(Math.max(columns, 40), 120) : 80
 }
 
-/** How texts are to be. */
+/** The line width and colour setting of text output. */
 export interface Printing {
   readonly width: number
   readonly colour: boolean
@@ -76,7 +76,7 @@ function output(stream: NodeJS.WriteStream): Output {
   stream.on('error', (error: NodeJS.ErrnoException) => {
     open = false
     if (error.code === 'EPIPE') return
-    // Whatever the verdict is: who reads the output has not got it.
+    // The output was lost, so the exit status must not report the verdict.
     process.once('exit', () => {
       process.exitCode = exitStatus.internal
     })

@@ -20,7 +20,7 @@ const partial = logFile('partial.jsonl', header, ...prepared, commit)
 const validating = (...argv: readonly string[]) => runCli(['validate', ...argv], { cwd: folder })
 
 describe('counterpoint validate', () => {
-  it('says that a log cannot be, at which line, and what the model allows there', async () => {
+  it('reports the first impossible line of a log and the actions enabled there', async () => {
     const { status, stdout, stderr } = await validating(partial)
     expect({ status, stderr }).toEqual({ status: 1, stderr: '' })
     expect(stdout.replace(/\d+\.\d+ s/, '? s')).toMatchInlineSnapshot(`
@@ -42,7 +42,7 @@ describe('counterpoint validate', () => {
     `)
   })
 
-  it('finds what a log leaves out, and writes a trace that show draws and replay takes', async () => {
+  it('infers hidden actions, and saves a trace that show and replay accept', async () => {
     const { status, stdout, stderr } = await validating(partial, '--hidden', 'receivePrepared,abort', '--out', 'trace.json')
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' })
     expect(stdout).toContain('✓ explained: partial.jsonl\n')
@@ -57,7 +57,7 @@ describe('counterpoint validate', () => {
     expect(onRaft).toMatchObject({ status: 2, stderr: expect.stringContaining('replays traces of raft') })
   })
 
-  it('reads a log however it was saved', async () => {
+  it('reads logs with a BOM, in UTF-16 or with CRLF, and rejects invalid UTF-8', async () => {
     const { stdout } = await validating(partial, '--json')
     const text = `\ufeff${readFileSync(join(folder, partial), 'utf8')}`
     for (const saved of [Buffer.from(text), Buffer.from(text, 'utf16le'), Buffer.from(text.replaceAll('\n', '\r\n'))]) {
@@ -99,7 +99,7 @@ describe('counterpoint validate', () => {
     })
   })
 
-  it('ends with 3 where a limit ended the search', async () => {
+  it('exits with 3 when the search reaches a limit', async () => {
     const { status, stdout } = await validating(partial, '--hidden', '*', '--max-hidden', '0')
     expect(status).toBe(3)
     expect(stdout).toContain('? inconclusive: partial.jsonl:4 commit')
@@ -109,7 +109,7 @@ describe('counterpoint validate', () => {
     expect([0, 130]).toContain(interrupted.status)
   })
 
-  it('takes what the header says, unless a flag says otherwise', async () => {
+  it('uses the settings of the header unless a flag overrides them', async () => {
     const log = logFile('header.jsonl', { ...header, hidden: ['receivePrepared'], maxHidden: 2 }, ...prepared, commit)
     expect((await validating(log)).status).toBe(0)
     expect((await validating(log, '--max-hidden', '0')).status).toBe(3)
@@ -117,7 +117,7 @@ describe('counterpoint validate', () => {
     expect((await validating(log, '--set', 'resourceManagers=3')).status).toBe(1)
   })
 
-  it('finds the file of a model from where the log lies', async () => {
+  it("resolves the header's model path relative to the log", async () => {
     mkdirSync(join(folder, 'logs'))
     writeFileSync(join(folder, 'lock.ts'), lockModel)
     const wrong = [
@@ -156,7 +156,7 @@ describe('counterpoint validate', () => {
     [[partial, '--set', 'rms=2'], /^error: .*rms/],
     [[partial, '--out', 'none/trace.json'], /^error: --out none\/trace\.json: folder none not found; create it first\n$/],
     [[partial, '--max-hidden', '-1'], /max-hidden/],
-  ])('refuses %j with one line', async (argv, message) => {
+  ])('rejects %j with a one-line error', async (argv, message) => {
     const { status, stdout, stderr } = await validating(...argv)
     expect({ status, stdout }).toEqual({ status: 2, stdout: '' })
     expect(stderr).toMatch(message)

@@ -1,4 +1,4 @@
-/** `counterpoint validate`: is there a path of a model that explains the log of a real run? */
+/** `counterpoint validate`: searches for a path of a model that explains the log of a real run. */
 
 import type { LogHeader, ValidateOptions, Validation } from '../../api/traces.ts'
 import { findIneffectiveOptions } from '../../checker/option-warnings.ts'
@@ -102,7 +102,7 @@ const statuses: Readonly<Record<Validation['verdict'], number>> = {
   inconclusive: exitStatus.inconclusive,
 }
 
-/** Flags go before what the header says. */
+/** Merges the log's header with the flags, which take precedence. */
 function optionsOf(header: LogHeader, flags: Flags, where: string): ValidateOptions {
   const maxHidden = flags.maxHidden ?? header.maxHidden
   return {
@@ -117,7 +117,7 @@ function optionsOf(header: LogHeader, flags: Flags, where: string): ValidateOpti
   }
 }
 
-/** A header names a model's file from where the log lies. */
+/** Loads the model from `--model`, or else from the header, whose path is relative to the log. */
 async function modelOf(file: string, header: LogHeader, flags: Flags, cwd: string): Promise<LoadedModel> {
   if (flags.model !== undefined) return loadModel(flags.model, cwd)
   const { model } = header

@@ -74,7 +74,7 @@ async function work(names: readonly string[], { queue, histories = false, worker
     loops = consumers.map((consumer) => consumer.run(monitor))
     await Promise.all(loops)
   }
-  // A worker outlasts any outage.
+  // A worker waits out an outage of any length.
   const monitor = new OutageMonitor(connection, Number.POSITIVE_INFINITY, io)
   try {
     await Promise.race([serve(monitor), interrupted])
@@ -89,7 +89,10 @@ async function work(names: readonly string[], { queue, histories = false, worker
   }
 }
 
-/** Loads a source as its jobs do, by itself. In one thread, a module that two models share would add the files of each to the other. */
+/**
+ * Loads a model or specification in a fresh thread, as its jobs do. In a shared thread, a module that two models import would add the files
+ * of each to the other.
+ */
 async function loadInThread(name: string): Promise<WorkerSource> {
   const source = (await runInThread<WorkerSource>({ source: name }, new AbortController().signal)) ?? { failed: 'cannot be loaded' }
   if (!('failed' in source)) return source
@@ -99,7 +102,7 @@ async function loadInThread(name: string): Promise<WorkerSource> {
 /** @param totalSlots how many jobs the worker runs at a time, of all kinds */
 function checkRunner(name: string, totalSlots: number): JobService['run'] {
   return async (payload, edition, signal) => {
-    // The submitter may know the model by another name or path.
+    // The submitter may use another name or path for the model.
     const request: CheckRequest = { ...requestIn(payload), model: name }
     const toResult = (outcome: CheckOutcome): JobResult => {
       const detail = 'result' in outcome ? verdictOf(outcome) : 'refused' in outcome ? outcome.refused : outcome.failed

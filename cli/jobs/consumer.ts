@@ -59,7 +59,7 @@ const reloadRetryMs = 5000
 /** After this many rejections of a result, such as for its size, the worker reports the server's error instead. */
 const storeTriesMax = 20
 
-/** The BullMQ queue of one edition. */
+/** The BullMQ queue for one version of the source files. */
 interface Subscription {
   readonly channel: Channel
   readonly worker: Worker<JobData>
@@ -82,7 +82,7 @@ export class Consumer {
   readonly #context: WorkerContext
   readonly #held: Map<string, HeldJob> = new Map()
   readonly #executions: Set<Promise<void>> = new Set()
-  /** By queue name. Running jobs may still need those of earlier editions. */
+  /** By queue name. Running jobs may still need the queues of earlier file versions. */
   readonly #subscriptions: Map<string, Subscription> = new Map()
   #subscription: Subscription
   #snapshot: FileSnapshot
@@ -324,7 +324,7 @@ export class Consumer {
     }
   }
 
-  /** A submitter with another edition may mean that this worker's files have changed too, as when both use the same folder. */
+  /** A submitter with different file digests may mean that this worker's files have changed too, as when both use the same folder. */
   #inspectMismatches(): void {
     const mismatches = this.#submitters.flatMap((peer) => this.#describeMismatch(peer) ?? [])
     const shouldCompare = this.#loadError === null ? mismatches.length > 0 : this.#submitters.length > 0

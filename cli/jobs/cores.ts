@@ -1,4 +1,4 @@
-/** How many threads can run at once. */
+/** Determines how many threads to use. */
 import { readFileSync } from 'node:fs'
 import { availableParallelism, loadavg } from 'node:os'
 import { memoryLimit } from '../../checker/strategies/limits.ts'
@@ -44,12 +44,15 @@ function readText(file: string): string {
   }
 }
 
-/** A core that is busy is no help. */
+/** Returns the number of usable cores that are idle according to the load average. At least 1. */
 export function freeCores(): number {
   return Math.min(usableCores(), Math.max(1, Math.round(availableParallelism() - (loadavg()[0] as number))))
 }
 
-/** How many threads to use by default where each loads the model and has states of its own. A limit on memory was meant for one. */
+/**
+ * Returns the default thread count for independent searches: one per free core and 512 MiB of memory. Returns 1 if the user set a memory
+ * limit, which is meant for one search.
+ */
 export function spareThreads(memoryBytes: number | undefined): number {
   return memoryBytes === undefined ? clamp(Math.floor(memoryLimit({}) / 2 ** 29), 1, freeCores()) : 1
 }

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { checkOptionNames } from '../../checker/language/options.ts'
 import { askedOf, requestIn } from './job-options.ts'
 
-it('a worker knows every option of a check, and refuses any other', () => {
+it('a worker accepts every serializable check option, and rejects unknown ones', () => {
   const request = { model: 'raft', out: 'trace.json', constants: { servers: '3' }, symmetry: true, time: '5m', timeMs: 300_000 }
   const asked = JSON.parse(JSON.stringify(askedOf(request)))
   expect(requestIn(asked)).toEqual({ constants: { servers: '3' }, symmetry: true, time: '5m', timeMs: 300_000 })

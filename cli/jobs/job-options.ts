@@ -1,8 +1,9 @@
-/** What may be asked of a worker: a search, but no files. */
+/** The check options that can be sent to a thread or a queue worker. */
 import { z } from 'zod'
 import { UserError } from '../../core/errors.ts'
 import type { CheckRequest } from '../output/reproduce.ts'
 
+/** A check request without its model, output files, and values that cannot be serialized. */
 export type Asked = Omit<CheckRequest, 'model' | 'out' | 'table' | 'signal' | 'journal' | 'walked' | 'workers'>
 
 export function askedOf(request: CheckRequest): Asked {
@@ -35,7 +36,10 @@ const request = z
   } satisfies Record<keyof Asked, z.ZodType>)
   .partial()
 
-/** @throws UserError for what this worker does not know, which would be left out of the check */
+/**
+ * Validates the options of a job from the queue.
+ * @throws UserError for an unknown option, which would otherwise be ignored
+ */
 export function requestIn(data: unknown): Asked {
   const { data: asked, error } = request.safeParse(data)
   if (asked !== undefined) return asked as Asked

@@ -1,4 +1,4 @@
-/** One check of many, with what came of it. */
+/** Runs one check of a sweep or table, and represents its outcome. */
 import type { CheckResult, Model, Verdict } from '../../checker/index.ts'
 import { isUserError } from '../../core/errors.ts'
 import { search } from '../commands/search.ts'
@@ -11,7 +11,7 @@ import type { Failed } from './queue.ts'
 import { digestLateFiles, type WithLateFiles } from './snapshot.ts'
 import type { CheckTask } from './task-thread.ts'
 
-/** A result; or why there is none: the model refuses the constants, or the check did not come to its end. */
+/** The result of a check, or the reason for having none: the model rejected the constants (`refused`), or the check failed to run. */
 export type CheckOutcome = { readonly result: CheckResult } | { readonly refused: string } | Failed
 
 export interface Checked {
@@ -22,11 +22,12 @@ export interface Checked {
 /** Runs the checks of a sweep or a table, on local threads or on a queue. */
 export type Runner = JobRunner<CheckRequest, CheckOutcome>
 
-/** Where there is no result, nothing is known. */
+/** A check without a result is inconclusive. */
 export function verdictOf(outcome: CheckOutcome): Verdict {
   return 'result' in outcome ? outcome.result.verdict : 'inconclusive'
 }
 
+/** Loads the task's model, verifies its file digests if the task has any, and runs the check. */
 export async function outcomeOf({ request, edition }: CheckTask, io: Io): Promise<WithLateFiles<CheckOutcome>> {
   try {
     const { model, parts } = await loadModel(request.model, io.cwd)
@@ -44,7 +45,7 @@ export function outcomeFor(model: Model, request: CheckRequest, io: Io, signal: 
   return search(model, request, true, io, signal).then(({ result }) => ({ result }), failureOf)
 }
 
-/** Why there is no result. */
+/** Converts a user error to an outcome. Rethrows any other error. */
 export function failureOf(error: unknown): Exclude<CheckOutcome, { readonly result: CheckResult }> {
   if (!isUserError(error)) throw error
   return error.code === 'bad-constant' ? { refused: error.message } : { failed: error.message }

@@ -1,4 +1,4 @@
-/** Chooses how a history is checked: by what the options name, and else by what is in its files. */
+/** Dispatches a history to the checker for operations, transactions or workload invariants, based on the options or else on its content. */
 
 import type { AnyVerdict, TransactionModel, VerifyFileOptions, VerifyTransactionsOptions } from '../../../api/traces.ts'
 import { pick } from '../../../core/collections.ts'
@@ -15,15 +15,15 @@ import { defaultTime, flagOf, type VerifyFlags } from './options.ts'
 
 export const workloadNames = Object.keys(workloads) as WorkloadName[]
 
-/** What transactions are of, where their reads show the order of the writes, and where they do not. */
+/** The transaction models. In `list-append`, reads reveal the order of writes; in `rw-register` they do not. */
 export const transactionModels: readonly TransactionModel[] = ['list-append', 'rw-register']
 
 export interface HistorySource extends Required<Pick<VerifyTransactionsOptions, 'file' | 'merge' | 'onProgress' | 'onStage'>> {
-  /** Where the first of its files is. */
+  /** The path of the first file. */
   readonly path: string
 }
 
-/** The specification that the options name, if they name one. */
+/** Loads the sequential specification that `--model` names. Returns `undefined` without `--model`, and for transactions and workloads. */
 export async function specOf(flags: VerifyFlags, cwd: string): Promise<Spec | undefined> {
   const { model } = flags
   return model === undefined || isOfTransactions(model) || isOfWorkload(flags) ? undefined : loadSpec(model, cwd)
@@ -38,7 +38,7 @@ export async function checkHistory(source: HistorySource, flags: VerifyFlags, sp
   return { ...found, warnings: [...found.warnings, ...describeUnusedFlags(source, flags, found)] }
 }
 
-/** Warnings about flags that are accepted but do not apply to this kind of history or level. The readers report their own. */
+/** Returns warnings about accepted flags that do not apply to this kind of history or level. The readers warn about their own flags. */
 function describeUnusedFlags({ merge }: HistorySource, flags: VerifyFlags, found: AnyVerdict): string[] {
   const kind = 'kind' in found ? found.kind : 'operations'
   const { level = 'linearizable' } = flags
@@ -54,7 +54,7 @@ function describeUnusedFlags({ merge }: HistorySource, flags: VerifyFlags, found
   ])
 }
 
-/** These have no other level; of the others there are specifications too. */
+/** Workloads that imply `--level invariant`. The other workload names are also names of sequential specifications. */
 const onlyInvariant: readonly (string | undefined)[] = ['long-fork', 'kafka'] satisfies WorkloadName[]
 
 function isOfWorkload({ model, level }: VerifyFlags): boolean {
@@ -68,7 +68,7 @@ function isOfTransactions(model: string): model is TransactionModel {
 function hasTransactions({ path, file, merge }: HistorySource, { model, level, format, renumber }: VerifyFlags): boolean {
   if (model !== undefined) return isOfTransactions(model)
   const [ofTransactions, ofOperations] = [isolationLevels, levelNames].map((levels) => levels.some((one) => one === level))
-  // There is a causal consistency of both.
+  // The level decides only if it belongs to exactly one kind; `causal` belongs to both.
   if (ofTransactions !== ofOperations) return ofTransactions === true
   return [{ path, file }, ...merge].some(
     (part) => historyKind(part.path, { file: part.file, ...(format && { format }), ...(renumber && { renumber }) }) === 'transactions',
@@ -148,20 +148,20 @@ function limitsOf({ time, memory }: VerifyFlags): NonNullable<VerifyFileOptions[
   return { seconds: time / 1000, ...(memory && { megabytes: memory / 2 ** 20 }) }
 }
 
-/** What the history does not take would be ignored without a word. */
+/** Throws if one of the flags is set, because it would otherwise be ignored silently. */
 function refuse(flags: VerifyFlags, names: readonly (keyof VerifyFlags)[], what: string): void {
   const given = names.find((name) => flags[name] !== undefined)
   if (given !== undefined) throw new UserError('bad-option', `${flagOf(given)}: only for ${what}; remove it`)
 }
 
-/** The levels that an option is for. */
+/** The levels to which each option applies. */
 const usedBy = {
   k: ['k-atomic', 'bounded-staleness'],
   delta: ['bounded-staleness'],
   quiet: ['eventual'],
 } as const satisfies Partial<Record<keyof VerifyFlags, readonly LevelName[]>>
 
-/** @throws UserError `bad-option` for one that is for other levels */
+/** @throws UserError `bad-option` if `--k`, `--delta` or `--quiet` does not apply to the chosen level */
 export function requireUse(flags: VerifyFlags): void {
   const { level = 'linearizable' } = flags
   for (const [name, levels] of Object.entries(usedBy) as [keyof typeof usedBy, readonly string[]][])

@@ -1,4 +1,4 @@
-/** Finds the specification that a command names: one of this package's, or the default export of a user's file. */
+/** Resolves a name to a bundled specification, or to the default export of a user's file. */
 import { UserError } from '../../../core/errors.ts'
 import { suggest } from '../../../core/names.ts'
 import type { Spec } from '../../../properties/index.ts'
@@ -8,7 +8,7 @@ import { type ExportKind, loadDefault, looksLikeFile } from '../../loading/load-
 
 const specKind: ExportKind<Spec> = { is: isSpec, noun: 'specification', made: 'defineSpec' }
 
-/** @throws UserError with one line that says what is wrong and where */
+/** @throws UserError if the name is unknown or the file cannot be loaded */
 export async function loadSpec(name: string, cwd: string): Promise<Spec> {
   if (looksLikeFile(name)) return loadDefault(name, cwd, specKind)
   const spec = specs.get(name)

@@ -1,4 +1,4 @@
-/** What the options of `verify` say, and how their values are read. */
+/** The options of `verify`, and parsers for their values. */
 import { InvalidArgumentError } from 'commander'
 import type { VerifyFileOptions, VerifyTransactionsOptions, VerifyWorkloadOptions } from '../../../api/traces.ts'
 import { suggest } from '../../../core/names.ts'
@@ -14,7 +14,7 @@ export interface VerifyFlags
     Pick<VerifyTransactionsOptions, 'versions' | 'anomalies'>,
     Pick<VerifyWorkloadOptions, 'negativeBalances'> {
   readonly model?: string
-  /** A level of single operations or of transactions, or that of workloads, which have an invariant instead. */
+  /** A consistency level, an isolation level, or `invariant` for a workload. */
   readonly level?: LevelName | IsolationLevel | 'invariant' | 'all'
   readonly merge?: true
   readonly delta?: number
@@ -29,10 +29,10 @@ export interface VerifyFlags
   readonly queue?: string
 }
 
-/** Where no limit of time was given. */
+/** The default of `--time`, in milliseconds. */
 export const defaultTime = 60_000
 
-/** The option of a flag: `--never-written` of `neverWritten`. */
+/** Converts a field name to its flag: `neverWritten` becomes `--never-written`. */
 export function flagOf(name: keyof VerifyFlags): string {
   return `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`
 }
@@ -51,7 +51,7 @@ export function graphFile(path: string): string {
 export function json(text: string): Value {
   try {
     const value = JSON.parse(text) as Value
-    // Not finite: 1e999.
+    // Throws for a number that overflows to Infinity, such as 1e999.
     keyOf(value)
     return value
   } catch {
@@ -59,6 +59,7 @@ export function json(text: string): Value {
   }
 }
 
+/** Parses one `--fail` argument, `MEANING` or `OPERATION=MEANING`, and merges it with the previous ones. */
 export function failReading(text: string, previous: Reading['fail']): Reading['fail'] {
   const [, f, meaning] = /^(?:([^=]+)=)?(did-not-happen|observed)$/.exec(text) ?? []
   if (meaning === undefined)

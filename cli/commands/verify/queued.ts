@@ -1,4 +1,4 @@
-/** `counterpoint verify --queue`: workers judge the histories, and the summary is that of one machine. */
+/** `counterpoint verify --queue`: sends the histories to workers, and prints the same output as a local run. */
 import { resolve } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import { UserError } from '../../../core/errors.ts'
@@ -25,7 +25,7 @@ import type { AskedOfHistory, HistoryOutcome, JudgedHistory } from './remote-job
 import { reportDocument, reportFiles, statusOf } from './report.ts'
 import { fileLine } from './verdicts.ts'
 
-/** A history with its content. */
+/** The payload of a queue job: a history's files and the options for checking it. */
 export interface HistoryJob {
   readonly parts: readonly PackedFile[]
   readonly flags: AskedOfHistory
@@ -33,16 +33,16 @@ export interface HistoryJob {
 }
 
 interface PackedFile {
-  /** What the user calls it. */
+  /** The path as the user wrote it. */
   readonly file: string
-  /** By gzip, in base64. */
+  /** Gzipped and base64-encoded. */
   readonly content: string
 }
 
-/** As much of a history travels, unpacked. */
+/** The maximum uncompressed size of a file in a job. */
 const megabytesMax = 32
 
-/** @param spec the user's specification, with whose module a worker must have been started; `null` for the bundled ones */
+/** @param spec a user's specification, which only workers started with its module accept; `null` for the bundled ones */
 export function historyTopic(spec: Spec | null): Topic {
   return { name: `counterpoint.histories${spec === null ? '' : `-${encodeURIComponent(spec.name)}`}`, noun: 'specification' }
 }
@@ -75,7 +75,7 @@ export async function verifyQueued(
     judged.push(one)
     if (!json && !isOne) io.stdout.write(fileLine(one.summary, printing, io.stdout.isTTY))
   }
-  // In the order in which they were named, as on one machine.
+  // Buffer the outcomes, to print them in command-line order as a local run does.
   const outcomes: HistoryOutcome[] = []
   let [settled, told] = [0, 0]
   const settle = (index: number, outcome: HistoryOutcome): void => {
@@ -131,14 +131,14 @@ export async function verifyQueued(
   return status
 }
 
-/** What no worker could judge. */
+/** Builds the `unknown` result for a history whose job failed. */
 function notJudged(file: string, why: string): JudgedHistory {
   const judged = { level: 'consistency', verdict: 'unknown' } as const
   const summary = { file, verdict: judged.verdict, judged, extent: 'not judged', seconds: 0, allSeconds: 0, skippedLines: 0, why }
   return { summary, document: { file, verdict: judged.verdict, warnings: [], failed: why }, text: null }
 }
 
-/** @throws HistoryError for a file that cannot be read, or is too large to travel */
+/** @throws HistoryError if the file cannot be read or exceeds `maxMegabytes` */
 function packed(file: string, cwd: string): PackedFile {
   const chunks: Uint8Array[] = []
   let bytes = 0

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { flagsIn } from './remote-job.ts'
 
-it('a worker judges only by what it knows, and loads no file that it is told of', () => {
+it('a worker accepts known history options, and rejects file paths and unknown options', () => {
   const flags = { model: 'register', fail: { cas: 'observed' }, initial: { x: [1, null] }, algorithm: 'auto', time: 60_000 }
   expect(flagsIn(flags)).toEqual(flags)
   const refusal = 'a worker does not know what is asked of it: '

@@ -1,4 +1,4 @@
-/** Histories that another machine asks about: what may be asked, and what is answered. */
+/** The worker's side of `verify --queue`: validates the options of a history job and runs it. */
 import { resolve } from 'node:path'
 import { z } from 'zod'
 import { isUserError, UserError } from '../../../core/errors.ts'
@@ -13,7 +13,7 @@ import { checkHistory, specOf } from './check-history.ts'
 import type { VerifyFlags } from './options.ts'
 import { type JudgedFile, judgedFile, textOf } from './report.ts'
 
-/** How a history is to be judged, without files to write. */
+/** The options of `verify` that are sent to a worker. Output options stay with the submitter. */
 export type AskedOfHistory = Omit<VerifyFlags, 'json' | 'out' | 'graph' | 'html' | 'queue'>
 
 const flags = z
@@ -43,26 +43,26 @@ const flags = z
   } satisfies Record<keyof AskedOfHistory, z.ZodType>)
   .partial()
 
-/** @throws UserError for what this worker does not know, which would be left out of the judgement */
+/** @throws UserError for an unknown option, which would otherwise be ignored, or for a specification given as a file path */
 export function flagsIn(data: unknown): AskedOfHistory {
   const { data: asked, error } = flags.safeParse(data)
   if (asked !== undefined) return asked as AskedOfHistory
   throw new UserError('bad-option', `a worker does not know what is asked of it: ${error.issues.map(({ message }) => message).join('; ')}`)
 }
 
-/** A history that lies on this machine, for a moment. */
+/** A history job whose files the worker has written to a temporary folder. */
 export interface HistoryTask {
-  /** Several are merged; `file` is what the one who asks calls it. */
+  /** Several parts are merged into one history. `file` is the submitter's name for the part. */
   readonly parts: readonly { readonly path: string; readonly file: string }[]
   readonly flags: AskedOfHistory
-  /** How to print the whole result; `null`: its line is enough. */
+  /** The format for the full report; `null` if only the summary line is needed. */
   readonly printing: Printing | null
-  /** What the files of the specification must be. */
+  /** The expected digests of the specification's files. */
   readonly edition: Edition
 }
 
 export interface JudgedHistory extends JudgedFile {
-  /** The whole result, where it was asked for. */
+  /** The full report, if the task requested it. */
   readonly text: string | null
 }
 
@@ -70,10 +70,11 @@ export type HistoryOutcome =
   | JudgedHistory
   /** The history cannot be read. */
   | { readonly unread: string }
-  /** The options do not fit it. */
+  /** The options do not apply to this history. */
   | { readonly refused: string }
   | { readonly failed: string }
 
+/** Checks the history of a task. Returns user errors as outcomes instead of throwing them. */
 export async function judgeAway({ parts, flags, printing, edition }: HistoryTask, { cwd }: Io): Promise<WithLateFiles<HistoryOutcome>> {
   const [first = { path: '', file: '' }, ...merge] = parts
   try {
@@ -84,7 +85,7 @@ export async function judgeAway({ parts, flags, printing, edition }: HistoryTask
     if (other.length > 0) return { failed: `a worker has another version of the specification (${other.join(', ')}); copy the files to it` }
     const found = await checkHistory({ ...first, merge, onProgress: () => {}, onStage: () => {} }, flags, spec)
     const { summary, document } = judgedFile(found)
-    // Integers of any size travel as the document writes them.
+    // The round trip encodes bigints as the JSON output does, so that the document can be stored in Redis.
     return {
       summary,
       document: JSON.parse(jsonText(document)),

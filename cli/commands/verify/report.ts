@@ -1,4 +1,4 @@
-/** Prints what `verify` has found, as text or as a document, and saves what the options ask for. */
+/** Prints the results of `verify` as text or JSON, and writes the requested output files. */
 
 import type { AnyVerdict } from '../../../api/traces.ts'
 import { anyDocument, cycleGraph } from '../../../histories/verdicts/any-verdict.ts'
@@ -13,10 +13,10 @@ import { verifyCommand } from './reproduce.ts'
 import { anyText, type FileSummary, filesText, summaryOf } from './verdicts.ts'
 
 export interface VerifiedFindings {
-  /** As the user named them; several may be the parts of one history. */
+  /** The paths as the user wrote them. With `--merge`, they are the parts of one history. */
   readonly files: readonly string[]
   readonly found: readonly AnyVerdict[]
-  /** Of the files that could not be read. */
+  /** One message for each file that could not be read. */
   readonly errors: readonly string[]
 }
 
@@ -30,7 +30,7 @@ export async function report({ files, found, errors }: VerifiedFindings, flags: 
   }
   reportDocument(anyDocument(only), () => textOf(only, flags, printing), flags, io)
   if (graph !== undefined) {
-    // A picture of what holds would be empty.
+    // There is no graph unless a cycle violates a level.
     const drawn = 'kind' in only && only.kind === 'transactions' ? cycleGraph(only, graph.endsWith('.mmd') ? 'mermaid' : 'dot') : null
     if (drawn !== null) saveText(drawn, graph, io, '--graph')
     say(drawn === null ? 'no graph: no cycle violates a level\n' : `graph: ${quoted(graph)}\n`)
@@ -42,7 +42,7 @@ export async function report({ files, found, errors }: VerifiedFindings, flags: 
   }
 }
 
-/** One of several files, as plain data: another machine may have judged it. */
+/** The result for one of several files. It is plain data, because it may come from a queue worker. */
 export interface JudgedFile {
   readonly summary: FileSummary
   readonly document: object
@@ -70,7 +70,7 @@ export function reportFiles(
   reportDocument(document, () => filesText(summaries, errors.length, printing), flags, io)
 }
 
-/** Prints a result, and saves it where the options ask for that. */
+/** Prints a result as text or JSON, and saves the JSON to `--out` if that is set. */
 export function reportDocument(document: object, text: () => string, { json, out }: VerifyFlags, io: Io): void {
   io.stdout.write(json ? jsonText(document) : text())
   if (out === undefined) return
@@ -78,12 +78,12 @@ export function reportDocument(document: object, text: () => string, { json, out
   if (out !== '-' && !json) io.stdout.write(`evidence: ${quoted(out)}\n`)
 }
 
-/** One history, in full. */
+/** Formats the full report for one history. */
 export function textOf(found: AnyVerdict, flags: VerifyFlags, printing: Printing): string {
   return anyText(found, printing, { hint: hint(flags), anomalies: flags.anomalies === true })
 }
 
-/** The exit status. */
+/** Returns the exit status. A violation outranks an unreadable file, which outranks an unknown verdict. */
 export function statusOf(summaries: readonly FileSummary[], errors: readonly string[]): number {
   const verdict = worstOf(summaries)
   if (verdict === 'violated') return exitStatus.violated
@@ -91,12 +91,12 @@ export function statusOf(summaries: readonly FileSummary[], errors: readonly str
   return verdict === 'unknown' ? exitStatus.inconclusive : exitStatus.holds
 }
 
-/** The worst verdict; a file to which no level applies is not known to be right. */
+/** Returns the worst verdict. A file to which no level applies counts as unknown. */
 function worstOf(summaries: readonly FileSummary[]): OracleVerdict {
   return worstVerdict(summaries.map(({ verdict }) => verdict))
 }
 
-/** Where the verdict is unknown. */
+/** Returns the advice that accompanies an unknown verdict. */
 function hint({ time, memory }: VerifyFlags): string {
   return `raise --time (now ${time / 1000} s) or --memory (now ${memory === undefined ? '1 GiB' : sized(memory)}), or check a part of the history`
 }

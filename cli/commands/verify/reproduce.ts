@@ -1,8 +1,8 @@
-/** The complete command that checks a history again. */
+/** Builds the command that repeats a `verify` run. */
 import { commandText } from '../../output/reproduce.ts'
 import { defaultTime, flagOf, type VerifyFlags } from './options.ts'
 
-/** @param files several are the parts of one history */
+/** @param files one file, or the parts of a merged history */
 export function verifyCommand(files: readonly string[], flags: VerifyFlags): string {
   const { initial, fail, delta, quiet, algorithm, time, memory, independent, stream } = flags
   const fails = typeof fail === 'object' ? Object.entries(fail).map(([f, meaning]) => `${f}=${meaning}`) : [fail]

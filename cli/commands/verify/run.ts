@@ -1,4 +1,4 @@
-/** Checks the histories that `verify` names, one after the other, and finds the exit status. */
+/** Runs `verify`: checks each history in turn, prints the results and returns the exit status. */
 
 import type { AnyVerdict } from '../../../api/traces.ts'
 import { UserError } from '../../../core/errors.ts'
@@ -39,7 +39,7 @@ export async function runVerify(files: readonly string[], flags: VerifyFlags, gi
     } catch (error) {
       progress.clear()
       if (!isHistoryError(error) || histories.length === 1) throw error
-      // Of several files, one that cannot be read does not hide what the others show.
+      // With several files, an unreadable one must not hide the results of the others.
       errors.push(error.message)
       io.stderr.write(`error: ${visible(error.message)}\n`)
     }
@@ -48,7 +48,7 @@ export async function runVerify(files: readonly string[], flags: VerifyFlags, gi
   return statusOf(found.map(summaryOf), errors)
 }
 
-/** What is written must not take the place of what is read. Returns where to print. */
+/** Validates the output options, and that no output overwrites an input. Returns the `Io` to print with. */
 function requireKept(files: readonly string[], flags: VerifyFlags, io: Io): Io {
   const writes = (['out', 'graph', 'html'] as const).map((flag): OutputFile => [`--${flag}`, flags[flag]])
   const spec = flags.model !== undefined && looksLikeFile(flags.model) ? flags.model : null

@@ -49,7 +49,7 @@ const found = (judgements: readonly HistoryJudgement[], more: Partial<FileVerdic
 })
 
 describe('the last line of a verdict', () => {
-  it('says how what was left open has been read, integers of any size included', () => {
+  it('lists the reading options, including bigint values', () => {
     expect(verdictText(found([judged(holds)]), printing, '')).toContain(
       '\nread: 2 events, 1 annotation ignored, --fail cas=observed, --nil value,\n  --initial {x: 9007199254740993}\n',
     )
@@ -60,7 +60,7 @@ describe('the last line of a verdict', () => {
 })
 
 describe('a table of levels', () => {
-  it('says of each why, and lets no control character through', () => {
+  it('gives a reason for each level, and escapes control characters', () => {
     const judgements = [judged(violated), judged(unknown, 'sequential'), judged(inapplicable, 'causal'), judged(holds, 'pram')]
     const [title, , ...rows] = levelsText(found(judgements), printing).split('\n')
     expect(title).toBe('h.edn · register · 1 operation')
@@ -74,14 +74,14 @@ describe('a table of levels', () => {
 })
 
 describe('the line of a file', () => {
-  it('has the worst of its levels', () => {
+  it('shows the level with the worst verdict', () => {
     expect(fileLine(summaryOf(found([judged(holds), judged(violated, 'pram'), judged(unknown, 'safe')])), printing, false)).toMatch(
       /^✗ h\.edn: not PRAM consistent, 1 operation, 0\.50 s: the .*is wrong\n$/,
     )
     expect(fileLine(summaryOf(found([judged(inapplicable), judged(holds, 'pram')])), printing, false)).toMatch(/^✓ h\.edn: PRAM consistent/)
   })
 
-  it('is cut where a terminal ends', () => {
+  it('is clipped to the width only on a terminal', () => {
     const long = { ...violated, sentence: 'because '.repeat(40) }
     expect(fileLine(summaryOf(found([judged(long)])), printing, true).trimEnd().length).toBeLessThanOrEqual(80)
     expect(fileLine(summaryOf(found([judged(long)])), printing, false).length).toBeGreaterThan(300)

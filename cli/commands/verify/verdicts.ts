@@ -1,4 +1,4 @@
-/** What `verify` prints: one file in full, several levels as a table, several files as a line each. */
+/** The text output of `verify`: a full report for one file, a table for several levels, and one line each for several files. */
 
 import type { AnyVerdict, FileVerdict, TransactionsVerdict, WorkloadVerdict } from '../../../api/traces.ts'
 import { counted, plural } from '../../../core/text/quantities.ts'
@@ -14,7 +14,7 @@ import type { HistoryJudgement, OracleVerdict, Reading } from '../../../properti
 import type { Printing } from '../../io.ts'
 import { elapsed } from '../../quantities.ts'
 
-/** One file, in full. */
+/** Formats the full report for a history of any kind. */
 export function anyText(
   found: AnyVerdict,
   printing: Printing,
@@ -46,7 +46,7 @@ function workloadText(found: WorkloadVerdict, { width, colour }: Printing): stri
   return `${showWorkload(found, { file, width, colours: colour })}${printed(readLines(found, history.length, choices, width), colour)}`
 }
 
-/** A file judged at one level. */
+/** Formats the report for a history that was checked at one level. */
 export function verdictText(found: FileVerdict, { width, colour }: Printing, hint: string): string {
   const [judgement] = found.judgements
   if (judgement === undefined) return ''
@@ -55,7 +55,7 @@ export function verdictText(found: FileVerdict, { width, colour }: Printing, hin
   return `${shown}${printed(readLines(found, found.events, choicesOf(found), width), colour)}`
 }
 
-/** A file judged at several levels. */
+/** Formats a table with one row for each checked level. */
 export function levelsText(found: FileVerdict, { width, colour }: Printing): string {
   const { judgements, file, model } = found
   const nameWidth = Math.max(...judgements.map(({ level }) => level.length))
@@ -77,17 +77,17 @@ export function levelsText(found: FileVerdict, { width, colour }: Printing): str
   return printed([...title, [], ...table, ...readLines(found, found.events, choicesOf(found), width)], colour)
 }
 
-/** What the summary of several files says of one: plain data, as another machine may have judged it. */
+/** The data for a file's line in a multi-file summary. It is plain data, because it may come from a queue worker. */
 export interface FileSummary {
   readonly file: string
   readonly verdict: OracleVerdict
-  /** The level that the line is about. */
+  /** The level with the worst verdict, which the line shows. */
   readonly judged: Parameters<typeof verdictOf>[0]
   readonly extent: string
-  /** For that level, and for all. */
+  /** The time for that level. `allSeconds` covers all levels. */
   readonly seconds: number
   readonly allSeconds: number
-  /** Of the file, which hold no event. */
+  /** The number of lines that contain no event. */
   readonly skippedLines: number
   readonly why: string
   /** Absent if the file was not checked. */
@@ -138,13 +138,13 @@ function inShort(found: AnyVerdict): InShort {
   return [worstIn(levels), plural(count, 'transaction'), seconds, reason.endsWith(' is violated') ? '' : reason]
 }
 
-/** Where no level applies, the first. */
+/** Returns the first entry with the worst verdict, or the first entry if no level applies. */
 function worstIn<T extends Pick<HistoryJudgement, 'verdict'>>(judged: readonly T[]): T {
   const worst = worstVerdict(judged.map(({ verdict }) => verdict))
   return (judged.find(({ verdict }) => verdict === worst) ?? judged[0]) as T
 }
 
-/** The summary of several files. */
+/** Formats the totals line for several files. */
 export function filesText(summaries: readonly FileSummary[], unread: number, { colour }: Printing): string {
   const count = (verdict: string): number => summaries.filter((one) => one.verdict === verdict).length
   const seconds = summaries.reduce((sum, { allSeconds }) => sum + allSeconds, 0)
@@ -162,7 +162,7 @@ function secondsOf(found: AnyVerdict): number {
   return found.judgements.reduce((sum, { seconds }) => sum + seconds, 0)
 }
 
-/** How what the history left open was read: each choice can flip a verdict. */
+/** Lists how the ambiguities of the history were resolved. Each choice can change the verdict. */
 function choicesOf(found: FileVerdict): string[] {
   const { reading, ties, independent, timeUnit = 'ns', isSorted, isOneClient } = found
   const { failedOperations = 0, unknownReads = 0, unwrittenReads = 0 } = found
@@ -188,7 +188,7 @@ function initialText({ initial }: Pick<Reading, 'initial'>): string[] {
   return initial === undefined ? [] : [`--initial ${visible(showValue(initial))}`]
 }
 
-/** What was read of a file, and how. */
+/** Formats the footer: skipped lines, warnings, event counts and reading options. */
 function readLines(found: AnyVerdict, events: number, choices: readonly string[], width: number): StyledText[] {
   const { annotations, setAside, mended, warnings } = found
   const { renumbered = 0, calls = 0, areOfOneClient } = mended ?? {}

@@ -19,7 +19,7 @@ function documentIn(file: string): ReportDocument {
 }
 
 describe('verify --html', () => {
-  it('writes a page of a history, and says so', async () => {
+  it('writes a history report and prints its path', async () => {
     const { status, stdout } = await verify('stale-read.edn', '--html', 'page.html')
     expect(status).toBe(1)
     expect(stdout).toMatch(/open page\.html in a browser\n$/)
@@ -28,7 +28,7 @@ describe('verify --html', () => {
     expect(views.map(({ kind }) => kind)).toEqual(['history'])
   })
 
-  it('writes a page of transactions and of a workload', async () => {
+  it('writes reports for transactions and for a workload', async () => {
     await verify('write-skew.edn', '--html', 'skew.html')
     expect(documentIn('skew.html').views.map(({ kind }) => kind)).toEqual(['transactions'])
     writeFileSync(
@@ -46,7 +46,7 @@ describe('verify --html', () => {
     [['stale-read.edn', '--stream']],
     [['write-skew.edn']],
     [['set.edn', '--model', 'set', '--level', 'invariant']],
-  ])('has commands to go on with that work: %j', async (argv) => {
+  ])('suggests follow-up commands that run: %j', async (argv) => {
     writeFileSync(
       join(folder, 'set.edn'),
       '{:process 0, :type :invoke, :f :read, :value nil}\n{:process 0, :type :ok, :f :read, :value [3]}\n',
@@ -60,7 +60,7 @@ describe('verify --html', () => {
     }
   })
 
-  it('prints with --json the same document as without the page, and nothing else', async () => {
+  it('leaves the --json output unchanged', async () => {
     const withoutSeconds = (text: string): string => text.replaceAll(/"seconds": [\d.e-]+/g, '')
     const { stdout } = await verify('stale-read.edn', '--json')
     const beside = await verify('stale-read.edn', '--json', '--html', 'beside.html')
@@ -68,7 +68,7 @@ describe('verify --html', () => {
     expect(documentIn('beside.html').views).toHaveLength(1)
   })
 
-  it('says in the page which command judges the file again, with whatever options', async () => {
+  it('embeds a command that reproduces the report with the same options', async () => {
     const options = ['--level', 'k-atomic', '--k', '3', '--initial', '0', '--fail', 'cas=observed', '--no-independent', '--time', '5s']
     const quoted = await verify('stale-read.edn', ...options, '--html', 'first.html')
     expect(quoted.stderr).toBe('')
@@ -89,7 +89,7 @@ describe('verify --html', () => {
     ],
     [['stale-read.edn', '--out', 'x', '--html', './x'], '--html ./x: --out writes this file, too; choose another file'],
     [['stale-read.edn', '--html', 'nowhere/x.html'], 'error: --html nowhere/x.html: folder nowhere not found; create it first'],
-  ])('says what is wrong with %j in one line', async (argv, message) => {
+  ])('rejects %j with a one-line error', async (argv, message) => {
     const { status, stderr } = await verify(...argv)
     expect(status).toBe(2)
     expect(stderr).toContain(message)
@@ -97,8 +97,8 @@ describe('verify --html', () => {
   })
 })
 
-describe('the command that judges again', () => {
-  it('has every option, as a shell reads it back', () => {
+describe('the reproduce command of verify', () => {
+  it('includes every option, quoted for a shell', () => {
     const request = {
       algorithm: 'general',
       time: 1500,

@@ -1,4 +1,4 @@
-/** What `verify` says of the lines that it sets aside, whatever the history is of. */
+/** Tests that `verify` reports skipped log lines for every kind of history. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -8,7 +8,7 @@ import { runCli } from '../../testing/io.ts'
 const folder = mkdtempSync(join(tmpdir(), 'counterpoint-logs-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-/** Each event comes from a logger of its own, behind two lines that hold none. */
+/** Writes a log with two lines that contain no event, followed by events that each have a different logger name. */
 function log(name: string, ...events: readonly string[]): void {
   const lines = events.map((event, i) => `10:00:0${i} INFO [worker] suite.log${i}: ${event.replaceAll(' | ', '\t')}\n`)
   writeFileSync(join(folder, name), `\n10:00:00 INFO [main] suite: ready\n10:00:00 INFO [main] suite: go\n${lines.join('')}`)
@@ -29,7 +29,7 @@ describe('a log', () => {
     [0, ['append.log', '--level', 'serializable']],
     [0, ['append.log', '--level', 'all']],
     [1, ['set.log', '--level', 'invariant']],
-  ])('ends in %i and names what was set aside: %j', async (status, argv) => {
+  ])('exits with %i and reports the skipped lines: %j', async (status, argv) => {
     const shown = await runCli(['verify', ...argv], { cwd: folder })
     expect(shown).toMatchObject({ status, stderr: '' })
     expect(shown.stdout).toContain('\n2 lines skipped, the first at line 2: 10:00:00 INFO [main] suite: ready\n')
@@ -37,7 +37,7 @@ describe('a log', () => {
     expect(JSON.parse(stdout).setAside).toEqual({ lines: 2, first: { line: 2, text: '10:00:00 INFO [main] suite: ready' } })
   })
 
-  it('does so too as one of several', async () => {
+  it('has its skipped lines counted in a multi-file summary', async () => {
     const { stdout } = await runCli(['verify', 'register.log', 'append.log'], { cwd: folder })
     expect(stdout).toMatch(/^✗ register\.log: not linearizable, 2 operations, 2 lines skipped, /)
     expect(stdout).toMatch(/^✓ append\.log: serializable, 2 transactions, 2 lines skipped, /m)

@@ -11,7 +11,7 @@ writeFileSync(join(folder, 'plume.txt'), 'w(1,1,0,0)\nr(1,1,1,0)\n')
 writeFileSync(join(folder, 'twice.txt'), 'w(1,1,0,0)\nw(1,1,1,0)\n')
 
 describe('verify of transactions', () => {
-  it('judges serializability unless told otherwise, and exits with the verdict', async () => {
+  it('checks serializability by default, and sets the exit status from the verdict', async () => {
     const { status, stdout } = await runCli(['verify', example])
     expect(status).toBe(1)
     expect(stdout).toContain('not serializable')
@@ -19,19 +19,19 @@ describe('verify of transactions', () => {
     expect(await runCli(['verify', example, '--level', 'SI'])).toMatchObject({ status: 0 })
   })
 
-  it('prints all levels with the strongest that hold', async () => {
+  it('prints the strongest satisfied and the weakest violated levels with --level all', async () => {
     const { status, stdout } = await runCli(['verify', example, '--level', 'all'])
     expect(status).toBe(1)
     expect(stdout).toContain('strongest that hold: strong-snapshot-isolation')
     expect(stdout).toContain('weakest violated: update-serializable')
   })
 
-  it('prints what was found at whatever level', async () => {
+  it('prints an anomaly summary with --anomalies', async () => {
     const { stdout } = await runCli(['verify', example, '--level', 'read-committed', '--anomalies'])
     expect(stdout).toContain('no anomaly found')
   })
 
-  it('gives the proof as JSON', async () => {
+  it('includes the violating cycle in the JSON output', async () => {
     const { stdout } = await runCli(['verify', example, '--json'])
     const { verdict, level, evidence, transactions } = JSON.parse(stdout)
     expect({ verdict, level, transactions }).toEqual({
@@ -53,14 +53,14 @@ describe('verify of transactions', () => {
     expect(readFileSync(join(folder, file), 'utf8')).toMatch(picture)
   })
 
-  it('draws nothing of what holds, and says so', async () => {
+  it('writes no graph and reports that when the level holds', async () => {
     const { status, stdout } = await runCli(['verify', example, '--level', 'snapshot-isolation', '--graph', 'none.dot'], { cwd: folder })
     expect(status).toBe(0)
     expect(stdout).toContain('no graph: no cycle violates a level')
     expect(existsSync(join(folder, 'none.dot'))).toBe(false)
   })
 
-  it('takes a transaction without steps for one, also where it comes first', async () => {
+  it('recognizes an empty transaction, even as the first event', async () => {
     const events = ['[]', '[[:append :x 1] [:r :x [1]]]'].flatMap((steps, process) =>
       ['invoke', 'ok'].map((type) => `{:process ${process}, :type :${type}, :f :txn, :value ${steps}}`),
     )
@@ -72,7 +72,7 @@ describe('verify of transactions', () => {
     expect(stdout).toContain('1 committed transaction ')
   })
 
-  it('calls nothing a dirty write whose order only a stronger level shows', async () => {
+  it('does not report G0 when only a stronger level determines the write order', async () => {
     const steps = ['[[:w :x 1] [:w :y 1]]', '[[:w :x 2] [:w :y 2]]', '[[:r :x 1] [:r :y 2]]']
     const events = steps.flatMap((step, process) =>
       ['invoke', 'ok'].map((type) => `{:process ${process}, :type :${type}, :f :txn, :value ${step}}`),
@@ -84,7 +84,7 @@ describe('verify of transactions', () => {
     expect(stdout).not.toContain('G0')
   })
 
-  it('says by which initial value it was judged', async () => {
+  it('applies and reports --initial', async () => {
     const steps = ['[[:r :x 0] [:w :x 1]]', '[[:r :x 1]]']
     const events = steps.flatMap((step, process) =>
       ['invoke', 'ok'].map((type) => `{:process ${process}, :type :${type}, :f :txn, :value ${step}}`),
@@ -96,7 +96,7 @@ describe('verify of transactions', () => {
     expect(stdout).toContain('--initial 0')
   })
 
-  it('says that nothing was judged where nothing has committed', async () => {
+  it('reports that nothing was checked when no transaction committed', async () => {
     writeFileSync(join(folder, 'open.edn'), '{:process 0, :type :invoke, :f :txn, :value [[:w :x 1]]}\n')
     const { status, stdout } = await runCli(['verify', 'open.edn'], { cwd: folder })
     expect(status).toBe(3)
@@ -104,7 +104,7 @@ describe('verify of transactions', () => {
     expect((await runCli(['verify', 'open.edn', '--level', 'all'], { cwd: folder })).stdout).toContain('? nothing was checked')
   })
 
-  it('does not judge by real time what has no times', async () => {
+  it('is inconclusive for a real-time level when the history has no times', async () => {
     expect(await runCli(['verify', 'plume.txt'], { cwd: folder })).toMatchObject({ status: 0 })
     expect(await runCli(['verify', 'plume.txt', '--level', 'strict-serializable'], { cwd: folder })).toMatchObject({ status: 3 })
   })
@@ -134,7 +134,7 @@ describe('verify of transactions', () => {
     [['verify', example, '--graph', 'nowhere/skew.dot'], 'error: --graph nowhere/skew.dot: folder nowhere not found; create it first'],
     [['verify', example, 'plume.txt', '--graph', 'skew.dot'], 'error: --graph: only for a single history; name one file'],
     [['verify', './mine.dot', '--graph', 'mine.dot'], 'error: --graph mine.dot: this would overwrite the history; choose another file'],
-  ])('says what is wrong with %j in one line', async (argv, message) => {
+  ])('rejects %j with a one-line error', async (argv, message) => {
     const { status, stderr } = await runCli(argv, { cwd: folder })
     expect(status).toBe(2)
     expect(stderr).toContain(message)

@@ -7,7 +7,7 @@ import { runCli } from '../../testing/io.ts'
 const folder = mkdtempSync(join(tmpdir(), 'verify-workload-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-/** Each event as `process type f value`. */
+/** Writes a history and returns its name. Each event has the form `process type f value`. */
 function file(name: string, ...events: readonly string[]): string {
   const lines = events.map((event) => {
     const [process, type, f, ...value] = event.split(' ')
@@ -117,13 +117,13 @@ const planted = [
 ] as const
 
 describe('verify of workloads', () => {
-  it.each(Object.entries(good))('finds the invariant of a %s kept, and ends in 0', async (model, name) => {
+  it.each(Object.entries(good))('exits with 0 when the %s invariant holds', async (model, name) => {
     const { status, stdout, stderr } = await verify(name, '--model', model, '--level', 'invariant')
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' })
     expect(stdout).toMatch(new RegExp(`^✓ the ${model} invariant holds: ${name}\n`))
   })
 
-  it.each(planted)('tells of %s in a %s, with the events that show it, and ends in 1', async (what, model, events, name, sentence) => {
+  it.each(planted)('reports %s in a %s with its events, and exits with 1', async (what, model, events, name, sentence) => {
     const planted = file(`${what.replaceAll(' ', '-')}.edn`, ...events)
     const { status, stdout } = await verify(planted, '--model', model, '--level', 'invariant')
     expect(status).toBe(1)
@@ -142,11 +142,11 @@ describe('verify of workloads', () => {
     expect(shown).toContainEqual([events.length - 1, 'ok'])
   })
 
-  it.each(Object.entries(good))('tells a %s by its operations and what is read', async (model, name) => {
+  it.each(Object.entries(good))('detects the %s workload from its operations and read values', async (model, name) => {
     expect((await documentOf(name, '--level', 'invariant')).model).toBe(model)
   })
 
-  it('leaves the models of these names to linearizability unless the level is asked for', async () => {
+  it('checks linearizability of set and bank unless --level invariant is given', async () => {
     // Stale: the second read began after the first, which saw more, had ended.
     const stale = file('stale.edn', ...added(0, 2), ...sees(1, '[]'), ...sees(1, '[2]'))
     expect(await documentOf(stale, '--model', 'set')).toMatchObject({ level: 'linearizable', verdict: 'violated' })
@@ -156,7 +156,7 @@ describe('verify of workloads', () => {
     expect(await documentOf(good['long-fork'])).toMatchObject({ model: 'rw-register', level: 'serializable' })
   })
 
-  it('holds where nothing was read of a counter, and is unknown of a set, which ends in 3', async () => {
+  it('holds for a counter without reads, but is unknown for a set without reads', async () => {
     const adds = file('adds.edn', ...added(0, 2))
     const counter = await verify(adds, '--model', 'counter', '--level', 'invariant')
     expect(counter.status).toBe(0)
@@ -167,7 +167,7 @@ describe('verify of workloads', () => {
     expect(set.stdout).toContain('no read completed of a set with 1 acknowledged element')
   })
 
-  it('takes overdrafts, and what there is at first, from the options', async () => {
+  it('applies --negative-balances and --initial', async () => {
     const overdrawn = file('overdrawn.edn', ...opening, ...shows('0 101, 1 -1'))
     const bank = (...argv: string[]) => documentOf(...argv, '--model', 'bank', '--level', 'invariant')
     expect((await bank(overdrawn, '--negative-balances')).verdict).toBe('holds')
@@ -183,7 +183,7 @@ describe('verify of workloads', () => {
     expect(stdout).toContain('read: 4 events, --initial 100, --negative-balances')
   })
 
-  it('shows three findings of a name, and gives ten as JSON with the count of all', async () => {
+  it('lists three findings of a kind in text and ten in JSON, with the total count', async () => {
     const lost = file('lost.edn', ...Array.from({ length: 12 }, (_, i) => added(0, i)).flat(), ...sees(1, '[]'))
     const { stdout } = await verify(lost, '--model', 'set', '--level', 'invariant')
     expect(stdout).toContain('lost-element (12)\n')
@@ -193,14 +193,14 @@ describe('verify of workloads', () => {
     expect([evidence.findings.length, evidence.counts['lost-element']]).toEqual([10, 12])
   })
 
-  it('counts what is late in a set without calling it wrong', async () => {
+  it('counts stale set elements without reporting a violation', async () => {
     const late = file('late.edn', ...added(0, 2), ...sees(1, '[]'), ...sees(1, '[2]'))
     const { status, stdout } = await verify(late, '--model', 'set', '--level', 'invariant')
     expect(status).toBe(0)
     expect(stdout).toContain('also counted, but not violations: stale-element 1')
   })
 
-  it('tells several files in a line each', async () => {
+  it('prints one line for each of several files', async () => {
     const lost = file('one-lost.edn', ...added(0, 2), ...sees(1, '[]'))
     const never = file('never.edn', ...added(0, 2), '1 invoke add 3', '1 info add 3')
     const { status, stdout } = await verify(good.set, lost, never, '--model', 'set', '--level', 'invariant')
@@ -211,13 +211,13 @@ describe('verify of workloads', () => {
     expect(stdout).toMatch(/3 files: 1 hold, 1 violated, 1 unknown/)
   })
 
-  it('has colours only where they are wanted', async () => {
+  it('honours FORCE_COLOR and NO_COLOR', async () => {
     const argv = ['verify', good.set, '--model', 'set', '--level', 'invariant']
     expect((await runCli(argv, { cwd: folder, env: { FORCE_COLOR: '1' } })).stdout).toContain('\x1b[')
     expect((await runCli(argv, { cwd: folder, outputTerminal: 80, env: { NO_COLOR: '1' } })).stdout).not.toContain('\x1b[')
   })
 
-  it('judges each key of its own', async () => {
+  it('checks each key separately with --independent', async () => {
     const keys = file('keys.edn', '0 invoke add [:x 2]', '0 ok add [:x 2]', '1 invoke read [:y nil]', '1 ok read [:y 0]')
     const { stdout, status } = await verify(keys, '--model', 'counter', '--level', 'invariant', '--independent')
     expect(status).toBe(0)
@@ -252,7 +252,7 @@ describe('verify of workloads', () => {
       'error: plume.txt: its transactions have no times; choose an isolation level, such as --level serializable',
     ],
     [['evil.edn', '--model', 'set'], 'evil.edn: event 0: '],
-  ])('says what is wrong with %j in one line', async (argv, message) => {
+  ])('rejects %j with a one-line error', async (argv, message) => {
     const { status, stderr } = await verify(...argv, '--level', 'invariant')
     expect(status).toBe(2)
     expect(stderr).toContain(message)
@@ -268,7 +268,7 @@ describe('verify of workloads', () => {
     [['--model', 'bank', '--negative-balances'], '--negative-balances: only for --level invariant; remove it'],
     [['--level', 'serializable', '--negative-balances'], '--negative-balances: only for --level invariant; remove it'],
     [['--level', 'invariants'], 'did you mean "invariant"?'],
-  ])('says so where %j do not go together', async (argv, message) => {
+  ])('rejects the combination %j', async (argv, message) => {
     const { status, stderr } = await verify(good.bank, ...argv)
     expect(status).toBe(2)
     expect(stderr).toContain(message)
@@ -276,7 +276,7 @@ describe('verify of workloads', () => {
 
   const published = join(import.meta.dirname, '../../../../shared/data/elle-cli/jepsen')
 
-  // Skipped where the histories are not beside the repository: they are not ours to publish.
+  // These histories are third-party data outside the repository, so the test is skipped without them.
   it.skipIf(!existsSync(published)).each([
     ['bank', 'bank.edn', 0],
     ['bank', 'bank.json', 0],
@@ -285,13 +285,13 @@ describe('verify of workloads', () => {
     ['counter', 'counter.json', 0],
     ['set', 'set.edn', 0],
     ['long-fork', 'long-fork.edn', 1],
-  ])('of a published %s history, %s, ends in %i', async (model, name, expected) => {
+  ])('checks the published %s history %s and exits with %i', async (model, name, expected) => {
     const { status, stdout } = await verify(join(published, name), '--model', model, '--level', 'invariant')
     expect(status).toBe(expected)
     expect(stdout).toContain(`the ${model} invariant ${expected === 0 ? 'holds' : 'is violated'}:`)
   })
 
-  it('is in the help', async () => {
+  it('documents the workloads in the help', async () => {
     const { stdout } = await verify('--help')
     expect(oneLine(stdout)).toContain('with an invariant: bank, counter, set, long-fork, kafka.')
     expect(stdout).toMatch(/^ {2}invariant {12}bank: every read/m)

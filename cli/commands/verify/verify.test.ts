@@ -23,7 +23,7 @@ const written = done(0, 'write', '1')
 const good = edn(...written, ...done(1, 'read', 'nil', '1'))
 const stale = edn(...written, ...done(0, 'write', '2'), ...done(1, 'read', 'nil', '1'))
 
-/** Pushes and pops all at once, and a pop of what nobody pushed: the search has to see every order of them. */
+/** Thirty concurrent pushes, then thirty concurrent pops, one of a value that was never pushed. The general search must try every order. */
 const hard = ((): string => {
   const values = Array.from({ length: 30 }, (_, i) => i)
   const all = (type: string, f: string, value: (i: number) => string): Event[] => values.map((i) => [i, type, f, value(i)])
@@ -59,7 +59,7 @@ const expectNarrow = (text: string): void => {
 }
 
 describe('the verdict on a file', () => {
-  it('that holds shows an order, and ends in 0', async () => {
+  it('shows a linearization and exits with 0 when it holds', async () => {
     const { status, stdout, stderr } = await verify('good.edn')
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' })
     expect(withoutSeconds(stdout)).toMatchInlineSnapshot(`
@@ -72,7 +72,7 @@ describe('the verdict on a file', () => {
     `)
   })
 
-  it('that is violated says why, draws what matters, and ends in 1', async () => {
+  it('explains and draws a violation, and exits with 1', async () => {
     const { status, stdout, stderr } = await runCli(['verify', example], { cwd: resolve(import.meta.dirname, '../../../examples') })
     expect({ status, stderr }).toEqual({ status: 1, stderr: '' })
     expect(withoutSeconds(stdout.replace(example, 'stale-read.edn'))).toMatchInlineSnapshot(`
@@ -98,24 +98,24 @@ describe('the verdict on a file', () => {
     `)
   })
 
-  it('that no search has found says how far it came and what to do, and ends in 3', async () => {
+  it('reports progress and a hint, and exits with 3 at the time limit', async () => {
     const { status, stdout } = await verify(...unlikely)
     expect(status).toBe(3)
     expect(stdout).toMatch(/^\? unknown whether linearizable: hard\.edn\n/)
     expect(stdout).toMatch(/stopped by the time limit: /)
     expect(stdout.replaceAll(/\s+/g, ' ')).toContain('hint: raise --time (now 0.5 s) or --memory (now 1 GiB)')
-    // The fast procedure for stacks needs no such search.
+    // The polynomial-time stack algorithm needs no search.
     expect((await verify('hard.edn', '--model', 'stack')).status).toBe(1)
   })
 
-  it('is in one sentence with its reason where a level does not apply, and ends in 3', async () => {
+  it('gives the reason and exits with 3 when the level does not apply', async () => {
     const { status, stdout } = await verify('good.edn', '--level', 'exactly-once')
     expect(status).toBe(3)
     expect(stdout).toContain('– exactly-once: not applicable: good.edn')
     expect(stdout).toContain('register has no operation that takes an item out')
   })
 
-  it('is unknown where nothing was checked', async () => {
+  it('is unknown when nothing was checked', async () => {
     const { status, stdout } = await verify(file('nothing.edn', edn([0, 'invoke', 'read', 'nil'], [0, 'info', 'read', ':timeout'])))
     expect(status).toBe(3)
     expect(stdout).toContain('nothing was checked: no completed operation can reveal a violation')
@@ -126,14 +126,14 @@ describe('the verdict on a file', () => {
     expect((await verify('good.edn')).stdout).not.toContain('nothing was checked')
   })
 
-  it('is the same of a file that gzip has packed', async () => {
+  it('is the same for a gzipped file', async () => {
     file('stale.edn.gz', gzipSync(stale))
     const packed = await verify('stale.edn.gz')
     expect(packed.status).toBe(1)
     expect(withoutSeconds(packed.stdout).replace('.gz', '')).toBe(withoutSeconds((await verify('stale.edn')).stdout))
   })
 
-  it('is coloured where a terminal or FORCE_COLOR says so, and not against NO_COLOR', async () => {
+  it('is coloured on a terminal or with FORCE_COLOR, but not with NO_COLOR', async () => {
     const escape = '\x1b['
     expect((await verify('stale.edn')).stdout).not.toContain(escape)
     expect((await verifyWith({ outputTerminal: 80 }, 'stale.edn')).stdout).toContain(escape)
@@ -165,7 +165,7 @@ describe('the verdict on a file', () => {
     }
   })
 
-  it('fits the help that describes it, which names every model and level', async () => {
+  it('has a help text that lists every specification and level within 80 columns', async () => {
     const { stdout } = await verify('--help')
     expectNarrow(stdout)
     for (const name of [...specs.keys(), ...levelNames]) expect(stdout).toContain(name)
@@ -173,7 +173,7 @@ describe('the verdict on a file', () => {
 })
 
 describe('several levels', () => {
-  it('are a table, worst first in the exit status', async () => {
+  it('are printed as a table, and the worst verdict sets the exit status', async () => {
     const { status, stdout } = await verify('stale.edn', '--level', 'all')
     expect(status).toBe(1)
     const names = stdout.split('\n').flatMap((line) => /^[✓✗?–] (\S+)/u.exec(line)?.[1] ?? [])
@@ -189,12 +189,12 @@ describe('several levels', () => {
     ['counter', 'exactly-once', edn(...done(0, 'add', '1'))],
     ['grow-only-set', 'at-least-once', edn(...done(0, 'add', '1'))],
     ['key-value', 'no-lost-writes', edn(...done(0, 'append', '"x"'), ...done(1, 'get', 'nil', '""'))],
-  ])('of a %s do not include %s, which says nothing of it', async (model, level, text) => {
+  ])('treat a %s as inapplicable for %s', async (model, level, text) => {
     file('other.edn', text)
     expect((await documentOf('other.edn', '--model', model, '--level', level)).verdict).toBe('inapplicable')
   })
 
-  it('are entries of one document', async () => {
+  it('are entries of one JSON document', async () => {
     const found = await documentOf('stale.edn', '--level', 'all')
     expect(found).toMatchObject({ file: 'stale.edn', model: 'register', level: 'all', verdict: 'violated', operations: 3, objects: 1 })
     expect(found.levels.map(({ level }: { level: string }) => level)).toEqual(levelNames)
@@ -209,7 +209,7 @@ describe('several levels', () => {
 })
 
 describe('several files', () => {
-  it('are a line each and a summary; a violation is worse than what cannot be read, and that than what is unknown', async () => {
+  it('get one line each and a summary; the exit status ranks violated, then unreadable, then unknown', async () => {
     file('broken.edn', '{:process 0, :type')
     const every = await verify(
       'good.edn',
@@ -243,7 +243,7 @@ describe('several files', () => {
     expect((await verify('good.edn', 'good.edn')).status).toBe(0)
   })
 
-  it('are one document, which never says that what cannot be read holds', async () => {
+  it('form one JSON document, whose verdict is unknown if a file is unreadable', async () => {
     const found = await documentOf('good.edn', 'stale.edn')
     expect(found).toMatchObject({
       verdict: 'violated',
@@ -257,7 +257,7 @@ describe('several files', () => {
     expect(partly).toMatchObject({ verdict: 'unknown', files: [{ verdict: 'holds' }], errors: ['cannot read missing.edn: no such file'] })
   })
 
-  it('are a line each that a terminal can show', async () => {
+  it('get lines that fit the terminal', async () => {
     const { stdout } = await verifyWith({ outputTerminal: 60, env: { NO_COLOR: '1' } }, 'stale.edn', 'good.edn')
     for (const line of stdout.split('\n').slice(0, 2)) expect(line.length).toBeLessThanOrEqual(60)
   })
@@ -270,7 +270,7 @@ describe('--merge', () => {
   file('reader.jsonl', events('b', 'read', 1, 900))
   file('other-name.jsonl', events('c', 'read', 1, 900).replaceAll('"time"', '"ts"'))
 
-  it('reads one history from several files, and says how', async () => {
+  it('merges several files into one history, and reports the sorting and time unit', async () => {
     const { status, stdout } = await verify('reader.jsonl', 'writer.jsonl', '--merge')
     expect(status).toBe(1)
     expect(stdout).toMatch(/^✗ not linearizable: reader\.jsonl \+ writer\.jsonl\n {2}register · 3 operations/)
@@ -282,11 +282,11 @@ describe('--merge', () => {
       sorted: true,
       timeUnit: 'ms',
     })
-    // By itself, the reader may have read what was there at first.
+    // Without --merge, the reader's value could be the initial one.
     expect((await verify('writer.jsonl', 'reader.jsonl')).stdout).toContain('2 files: 1 hold, 0 violated, 1 unknown')
   })
 
-  it('judges levels of durations', async () => {
+  it('checks bounded staleness across files in the detected time unit', async () => {
     const staleness = ['reader.jsonl', 'writer.jsonl', '--merge', '--level', 'bounded-staleness']
     expect((await verify(...staleness, '--delta', '800ms')).status).toBe(1)
     expect((await verify(...staleness, '--delta', '900ms')).status).toBe(0)
@@ -305,7 +305,7 @@ describe('--merge', () => {
     [['writer.jsonl', 'other-name.jsonl'], 'other-name.jsonl:1:1: found an event without a time; rename ts to time'],
     [['writer.jsonl', 'nowhere.jsonl'], 'cannot read nowhere.jsonl: no such file'],
     [['writer.jsonl', 'reader.jsonl', '--stream'], 'files are merged as a whole; remove --stream'],
-  ])('says in one line why %j are not one history', async (argv, message) => {
+  ])('rejects merging %j with a one-line error', async (argv, message) => {
     const { status, stdout, stderr } = await verify(...argv, '--merge')
     expect({ status, stdout }).toEqual({ status: 2, stdout: '' })
     expect(stderr).toContain(message)
@@ -314,7 +314,7 @@ describe('--merge', () => {
 })
 
 describe('--json', () => {
-  it('is one document with the fields that programs rely on', async () => {
+  it('prints one document with the stable fields', async () => {
     const { status, stdout, stderr } = await verify('stale.edn', '--algorithm', 'general', '--json')
     expect({ status, stderr }).toEqual({ status: 1, stderr: '' })
     expect(JSON.parse(stdout)).toEqual({
@@ -345,7 +345,7 @@ describe('--json', () => {
     })
   })
 
-  it('has an order of operations, or how far the search came', async () => {
+  it('includes the witness, the limit reached, or the reason for inapplicability', async () => {
     expect((await documentOf('good.edn')).evidence).toEqual({ witness: [0, 1] })
     expect((await documentOf(...unlikely)).evidence).toEqual({ limit: 'time', reached: expect.any(String) })
     expect(await documentOf('good.edn', '--level', 'at-least-once')).toMatchObject({
@@ -353,7 +353,7 @@ describe('--json', () => {
     })
   })
 
-  it('keeps integers that no number holds', async () => {
+  it('preserves integers beyond 2^53', async () => {
     file('big.edn', edn(...done(0, 'write', '9007199254740993'), ...done(1, 'read', 'nil', '9007199254740992')))
     const { evidence } = await documentOf('big.edn')
     expect(evidence.failing.output).toEqual({ '#bigint': '9007199254740992' })
@@ -374,7 +374,7 @@ describe('--json', () => {
 })
 
 describe('--out', () => {
-  it('has the same document, whole', async () => {
+  it('saves the --json document and leaves no temporary file', async () => {
     const { status, stdout } = await verify('stale.edn', '--out', 'evidence.json')
     expect(status).toBe(1)
     expect(stdout).toContain('\nevidence: evidence.json\n')
@@ -383,7 +383,7 @@ describe('--out', () => {
     expect(readdirSync(folder).filter((name) => name.startsWith('evidence'))).toEqual(['evidence.json'])
   })
 
-  it('of several files has them all', async () => {
+  it('saves the results of all files', async () => {
     await verify('good.edn', 'stale.edn', '--out', 'both.json')
     expect(JSON.parse(readFileSync(join(folder, 'both.json'), 'utf8')).files).toHaveLength(2)
   })
@@ -392,7 +392,7 @@ describe('--out', () => {
     ['nowhere/evidence.json', '--out nowhere/evidence.json: folder nowhere not found; create it first'],
     ['.', '--out .: not a regular file; choose another name'],
     ['./stale.edn', '--out ./stale.edn: this would overwrite the history; choose another file'],
-  ])('to %s is refused before anything is judged', async (out, message) => {
+  ])('rejects %s before checking', async (out, message) => {
     expect(await verify('stale.edn', '--out', out)).toMatchObject({ status: 2, stdout: '', stderr: `error: ${message}\n` })
     expect(readFileSync(join(folder, 'stale.edn'), 'utf8')).toBe(stale)
   })
@@ -410,7 +410,7 @@ export default defineSpec<number>({
   },
 })
 `
-  it("is a specification of the user's", async () => {
+  it("loads a user's specification file", async () => {
     file('buffer.ts', ownSpec)
     file('buffer.edn', edn(...done(0, 'put', '1'), ...done(0, 'put', '2'), ...done(1, 'put', '3')))
     const { status, stdout } = await verify('buffer.edn', '--model', './buffer.ts')
@@ -419,7 +419,7 @@ export default defineSpec<number>({
     expect(stdout).toMatch(/the buffer\s+is full/)
   })
 
-  it('is what the file says, or its operations fit', async () => {
+  it('defaults to the specification that the file declares, and is required if none can be detected', async () => {
     file('stack.hist', '# @object atomic-stack\n[1] call push(1)\n[1] return\n')
     expect(await documentOf('stack.hist')).toMatchObject({ model: 'stack', format: 'limo' })
     file('lock.edn', edn(...done(0, 'acquire', 'nil')))
@@ -453,7 +453,7 @@ export default defineSpec<number>({
     ],
     [['--stream', '--never-written', 'ignored'], 'only the whole history shows which values are never written; remove --stream'],
     [['--format', 'xml'], 'Allowed choices are jepsen-edn,'],
-  ])('%j is refused in one line that says what is right', async (argv, message) => {
+  ])('rejects %j with a one-line error and a fix', async (argv, message) => {
     const { status, stdout, stderr } = await verify('good.edn', ...argv)
     expect({ status, stdout }).toEqual({ status: 2, stdout: '' })
     expect(stderr).toContain(message)
@@ -462,7 +462,7 @@ export default defineSpec<number>({
 })
 
 describe('--fail', () => {
-  it('says of each operation what its failure means, beside what the format says', async () => {
+  it("sets the meaning of failures per operation, on top of the format's defaults", async () => {
     file('cas.edn', edn(...written, [1, 'invoke', 'cas', '[1 2]'], [1, 'fail', 'cas', '[1 2]']))
     expect((await verify('cas.edn')).status).toBe(0)
     expect((await verify('cas.edn', '--fail', 'cas=observed')).status).toBe(1)
@@ -484,7 +484,7 @@ describe('--stream', () => {
       ['--independent'],
     ],
     ['a failure that is known later', edn([0, 'invoke', 'write', '1'], ...done(1, 'read', 'nil', '1'), [0, 'fail', 'write', '1']), []],
-  ])('finds the same of %s as in memory', async (_, text, argv) => {
+  ])('gives the same result as the in-memory check for %s', async (_, text, argv) => {
     file('streamed.edn', text)
     const [held, streamed] = [await documentOf('streamed.edn', ...argv), await documentOf('streamed.edn', ...argv, '--stream')]
     const { witness: _witness, ...evidence } = held.evidence
@@ -492,7 +492,7 @@ describe('--stream', () => {
   })
 })
 
-describe('what is not a history', () => {
+describe('invalid input', () => {
   const other = `${good.trimEnd().replaceAll('}\n', ', :time 5}\n').slice(0, -1)}, :time 4}\n`
   it.each([
     [
@@ -517,7 +517,7 @@ describe('what is not a history', () => {
       ': event 0: register: unknown operation "wriet"; did you mean "write"?',
     ],
     ['text', 'Dear diary,\n', ':1:1: unknown format; '],
-  ])('%s is one line that names the place', async (_, text, message) => {
+  ])('reports %s in one line with its location', async (_, text, message) => {
     file('bad', text)
     const argv = text.includes('wriet') ? ['--model', 'register'] : []
     for (const flags of [[], ['--json'], ['--stream'], ['--level', 'all']]) {
@@ -528,7 +528,7 @@ describe('what is not a history', () => {
     }
   })
 
-  it('is named as the user names it', async () => {
+  it('names an unreadable file by the path that the user gave', async () => {
     mkdirSync(join(folder, 'folder.edn'))
     expect(await verify('folder.edn')).toMatchObject({ status: 2, stderr: 'error: cannot read folder.edn: it is a directory\n' })
     expect(await verify('missing.edn')).toMatchObject({ status: 2, stderr: 'error: cannot read missing.edn: no such file\n' })
@@ -536,8 +536,8 @@ describe('what is not a history', () => {
     expect((await verify('cut.edn.gz')).stderr).toMatch(/^error: cannot read cut\.edn\.gz: its gzip data is damaged or truncated/)
   })
 
-  // The superuser may read everything, also what nobody may.
-  it('may be a file that nobody may read', async () => {
+  // Root can read the file regardless of its mode.
+  it('reports a file without read permission', async () => {
     chmodSync(join(folder, file('secret.edn', good)), 0)
     const denied = { status: 2, stderr: 'error: cannot read secret.edn: permission denied\n' }
     expect(await verify('secret.edn')).toMatchObject(process.getuid?.() === 0 ? { status: 0, stderr: '' } : denied)
