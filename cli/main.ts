@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-/** The `counterpoint` binary. An installation that cannot be loaded must not end with 1, which means violated. */
+/** The `counterpoint` binary. It catches load errors, because Node would exit with 1, which means "violated". */
 try {
   await import('./start.ts')
 } catch (error) {

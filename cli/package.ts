@@ -1,4 +1,4 @@
-/** This package, found from where its code lies: beside the sources, or in dist/ beside the build. */
+/** The location, version and build hash of this package, whether it runs from source or from `dist/`. */
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -38,7 +38,7 @@ export function packageBuild(): string {
   const hash = createHash('sha256')
   for (const layer of sourceFolders) {
     const built = join(folder, 'dist', layer)
-    // An earlier build may have left files of which there is no source any more.
+    // Skip stale build output whose source no longer exists.
     const sources = new Set(filesIn(join(folder, layer)))
     for (const file of filesIn(built))
       if (file.endsWith('.js') && sources.has(file.replace(/js$/, 'ts'))) hash.update(readFileSync(join(built, file)))

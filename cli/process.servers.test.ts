@@ -1,4 +1,4 @@
-/** What only a process of its own shows: a user's files, signals, pipes and exit statuses. Runs the build, as users do. */
+/** Tests the built CLI in a real process: loading a user's files, signals, pipes and exit statuses. */
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -15,7 +15,7 @@ beforeAll(() => {
 })
 afterAll(() => rmSync(folder, { recursive: true }))
 
-/** The one line on standard error of a check that must end with status 2 and print nothing else. */
+/** Writes and checks a model file, expects status 2 with a one-line error and no other output, and returns the message. */
 async function refusal(name: string, text: string): Promise<string> {
   writeFileSync(join(folder, name), text)
   const { status, stdout, stderr } = await start(['check', `./${name}`], folder)
@@ -25,7 +25,7 @@ async function refusal(name: string, text: string): Promise<string> {
 }
 
 describe("a user's model file, in a folder without this package", () => {
-  it('is checked without a build step, whichever ending it has', () => {
+  it('is checked without a build step, for every supported extension', () => {
     const names = ['lock.ts', 'lock.mts', 'lock.js', 'lock.mjs']
     const checks = names.map((name) => ['check', `./${name}`])
     const holds = {
@@ -36,7 +36,7 @@ describe("a user's model file, in a folder without this package", () => {
     expect(startInTurn(checks, folder)).toEqual(names.map(() => holds))
   })
 
-  it('is found again by a trace that lies elsewhere, and can be replaced', async () => {
+  it('is found from a trace in another folder, and can be overridden with --model', async () => {
     mkdirSync(join(folder, 'traces'))
     const checked = await start(['check', './lock.ts', '--bug', 'no-guard', '--out', 'traces/lock.json'], folder)
     expect({ status: checked.status, stderr: checked.stderr }).toEqual({ status: 1, stderr: '' })
@@ -50,13 +50,13 @@ describe("a user's model file, in a folder without this package", () => {
     const replays = models.map((model) => ['replay', 'lock.json', ...model])
     const [replayed, fixed, lenient] = startInTurn(replays, join(folder, 'traces'))
     expect(replayed).toMatchObject({ status: 1, stdout: expect.stringContaining('✗ exclusive is still violated: 2 clients are inside') })
-    // The bug is fixed, wherever it is switched on: the trace now stops fitting at the second client.
+    // In the fixed model the bug has no effect, so the second acquire is not enabled.
     expect(fixed).toMatchObject({
       status: 2,
       stdout: '',
       stderr: expect.stringContaining('step 2, acquire(0), is not possible: action acquire is not enabled'),
     })
-    // And where two clients inside are in order, the trace runs but shows nothing any more.
+    // The lenient model allows the trace, but its property is no longer violated.
     expect(lenient).toMatchObject({ status: 0 })
     rmSync(join(folder, 'lock.ts'))
     const gone = await start(['replay', 'traces/lock.json'], folder)
@@ -66,7 +66,7 @@ describe("a user's model file, in a folder without this package", () => {
     writeFileSync(join(folder, 'lock.ts'), lockModel)
   })
 
-  it('shows several counterexamples one by one, and writes them to files of their own', async () => {
+  it('prints several counterexamples in turn, and saves each to its own file', async () => {
     const { status, stdout } = await start(
       ['check', './lock.ts', '--bug', 'no-guard', '--max-violations', '2', '--out', 'two.json'],
       folder,
@@ -80,7 +80,7 @@ describe("a user's model file, in a folder without this package", () => {
     expect(first.steps).not.toEqual(second.steps)
   })
 
-  it('may print what it likes without getting into the result', async () => {
+  it('has its console output redirected to stderr', async () => {
     writeFileSync(join(folder, 'chatty.ts'), lockModel.replace('export default', "console.log('loaded')\nexport default"))
     const { stdout, stderr } = await start(['check', './chatty.ts', '--json'], folder)
     expect(JSON.parse(stdout)).toMatchObject({ model: 'lock', verdict: 'holds' })
@@ -88,12 +88,12 @@ describe("a user's model file, in a folder without this package", () => {
   })
 })
 
-describe('a model file of several parts, in a folder that is not of ES modules', () => {
+describe('a model with imports in a CommonJS package', () => {
   const user = lockModel.replace("from 'counterpoint'", "from 'counterpoint'\nimport { two } from './part.js'").replace('ids(2)', 'two()')
   const part = "import { ids } from 'counterpoint'\nexport const two = () => ids(2)\n"
   const required = "const { ids } = require('counterpoint')\nexports.two = () => ids(2)\n"
 
-  it('is checked, whichever ending it has, and whichever its parts have', () => {
+  it('is checked for every combination of file extensions', () => {
     const parts = [
       ['.ts', '.ts', part],
       ['.ts', '.js', part],
@@ -115,7 +115,7 @@ describe('a model file of several parts, in a folder that is not of ES modules',
     expect(startInTurn(checks, folder)).toEqual(checks.map(() => holds))
   })
 
-  it('finds them by the paths of its tsconfig.json, wherever the command runs', async () => {
+  it('resolves imports through the paths of its tsconfig.json from any directory', async () => {
     mkdirSync(join(folder, 'app/shared'), { recursive: true })
     writeFileSync(join(folder, 'app/tsconfig.json'), '{ "compilerOptions": { "paths": { "@shared/*": ["./shared/*"] } } }')
     writeFileSync(join(folder, 'app/shared/part.ts'), part)
@@ -125,7 +125,7 @@ describe('a model file of several parts, in a folder that is not of ES modules',
 })
 
 describe('a model file that cannot be used', () => {
-  it('is refused in one line that says what is wrong, and where', () => {
+  it('is rejected with a one-line error and its source location', () => {
     const broken = 'const a = 1\nexport default { b: 1,, }\n'
     const throwing = "\nconst table = undefined\nexport default table['x']\n"
     const thrown = "threw while loading: TypeError: Cannot read properties of undefined (reading 'x')"
@@ -152,7 +152,7 @@ describe('a model file that cannot be used', () => {
     )
   })
 
-  it('imports what is not there', async () => {
+  it('imports a missing package', async () => {
     expect(await refusal('imports.mjs', "import 'no-such-package'")).toContain(
       "./imports.mjs: Cannot find package 'no-such-package' imported from ",
     )
@@ -178,17 +178,17 @@ describe('a model file that cannot be used', () => {
 describe('the process', () => {
   const long = ['check', 'two-phase-commit', '--set', 'resourceManagers=12']
 
-  it('ends with the status of the verdict even if the model file ends it with another', async () => {
+  it("exits with the verdict's status even if the model calls process.exit afterwards", async () => {
     writeFileSync(join(folder, 'hasty.mjs'), `process.on('beforeExit', () => process.exit(0))\n${javascript}`)
     expect((await start(['check', './hasty.mjs', '--bug', 'no-guard'], folder)).status).toBe(1)
   })
 
-  it('ends with the status that the verdict has', async () => {
+  it('exits with the status of the verdict', async () => {
     expect((await start(['check', './lock.ts', '--max-states', '1'], folder)).status).toBe(3)
     expect((await start(['list'], folder)).status).toBe(0)
   })
 
-  it.each(['SIGINT', 'SIGTERM', 'SIGHUP'] as const)('prints the summary so far on Ctrl-C, and ends with status 130: %s', async (how) => {
+  it.each(['SIGINT', 'SIGTERM', 'SIGHUP'] as const)('prints a partial summary and exits with 130 on %s', async (how) => {
     const { status, signal, stdout, stderr } = await start([...long, '--time', '60s'], folder, (text, kill) => {
       if (text.includes('strategy')) setTimeout(() => kill(how), 500)
     })
@@ -199,8 +199,8 @@ describe('the process', () => {
     expect(stdout.trimEnd().split('\n').at(-1)).toBe('reproduce: counterpoint check two-phase-commit --set resourceManagers=12 --time 60s')
   })
 
-  it('prints one whole JSON document on Ctrl-C, too', async () => {
-    // It presses Ctrl-C itself, as soon as the search runs.
+  it('prints a complete JSON document on Ctrl-C', async () => {
+    // The model sends SIGINT to its own process as soon as the search starts.
     const text = `import { cell, defineModel } from 'counterpoint'
 let isPressed = false
 export default defineModel({
@@ -225,7 +225,7 @@ export default defineModel({
     expect(JSON.parse(stdout)).toMatchObject({ verdict: 'inconclusive', limit: 'interrupted' })
   })
 
-  it('ends with status 70 where it fails itself', () => {
+  it('exits with 70 on an internal error', () => {
     const defect = "setImmediate(() => { throw new Error('a defect') })"
     writeFileSync(join(folder, 'fails.mjs'), `process.on('newListener', (name) => { if (name === 'uncaughtException') ${defect} })`)
     const failing = shell('NODE_OPTIONS="--import ./fails.mjs" $COUNTERPOINT check two-phase-commit', folder)
@@ -233,7 +233,7 @@ export default defineModel({
     expect(failing.stderr).toMatch(/^internal error in Counterpoint; please report it: Error: a defect\n/)
   })
 
-  it('does not mind a reader that goes away', () => {
+  it('ignores a closed stdout pipe', () => {
     const { stdout, stderr } = shell('$COUNTERPOINT check two-phase-commit | head -1; echo "$' + '{PIPESTATUS[0]}"', folder)
     expect(stderr).toBe('')
     expect(stdout).toMatch(/^two-phase-commit: .*\n0\n$/)
@@ -242,7 +242,7 @@ export default defineModel({
 })
 
 describe('the explorer', () => {
-  it('serves the page of the built package, with a model of a user, until Ctrl-C ends it', async () => {
+  it("serves the built page for a user's model until Ctrl-C", async () => {
     const pages: Promise<number>[] = []
     const { status, signal, stdout, stderr } = await start(['explore', './lock.ts', '--bug', 'no-guard'], folder, (text, kill) => {
       const [url] = /http:\S+/.exec(text) ?? []
@@ -278,7 +278,7 @@ describe('a module that a file imports', () => {
     ['check', './importing.ts', '--out', 'common.cjs'],
     ['check', './importing.ts', '--out', 'data.json'],
     ['verify', 'write.jsonl', '--model', './importing-spec.mjs', '--out', 'helper.ts'],
-  ])('is not written over: %s %s %s %s', async (...argv) => {
+  ])('is not overwritten: %s %s %s %s', async (...argv) => {
     const [flag, file = ''] = argv.slice(-2)
     const before = readFileSync(join(folder, file), 'utf8')
     expect(await start(argv, folder)).toMatchObject({
@@ -290,7 +290,7 @@ describe('a module that a file imports', () => {
 })
 
 describe('standard input', () => {
-  it.each(['-', '/dev/stdin'])('is read as %s, also packed by gzip', (name) => {
+  it.each(['-', '/dev/stdin'])('is read as %s, also when gzipped', (name) => {
     const events = [
       '{"process": 0, "type": "invoke", "f": "write", "value": 1}',
       '{"process": 0, "type": "ok", "f": "write", "value": 1}',
@@ -305,7 +305,7 @@ describe('standard input', () => {
     expect(replayed.stdout).toContain('exclusive is still violated')
   })
 
-  it.each(['-', '/dev/stdin'])('is read whole as %s where the shell takes it from a file, from where others have left it', (name) => {
+  it.each(['-', '/dev/stdin'])('is read as %s from the current offset to the end when redirected from a file', (name) => {
     const write = '{"process": 0, "type": "invoke", "f": "write", "value": 1}\n{"process": 0, "type": "ok", "f": "write", "value": 1}\n'
     const stale = '{"process": 1, "type": "invoke", "f": "read", "value": null}\n{"process": 1, "type": "ok", "f": "read", "value": 2}\n'
     writeFileSync(join(folder, 'large.jsonl'), `no event\n${write}${stale}${write.repeat(10_000)}`)
@@ -315,13 +315,15 @@ describe('standard input', () => {
   })
 })
 
-describe('a signal that comes while a file is written', () => {
-  it.each(['SIGINT', 'SIGTERM', 'SIGHUP'])('ends the process, and leaves no part of the file: %s', (signal) => {
-    const own = join(folder, signal)
-    mkdirSync(own)
-    writeFileSync(
-      join(own, 'write.mjs'),
-      `import fs from 'node:fs'
+describe('a signal during an atomic write', () => {
+  it.each(['SIGINT', 'SIGTERM', 'SIGHUP'])(
+    'terminates the process after the file is complete, and leaves no temporary file: %s',
+    (signal) => {
+      const own = join(folder, signal)
+      mkdirSync(own)
+      writeFileSync(
+        join(own, 'write.mjs'),
+        `import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 const { writeFileSync } = fs
 fs.writeFileSync = (...given) => {
@@ -333,8 +335,9 @@ const { writeFileAtomically } = await import(${JSON.stringify(join(root, 'dist/i
 writeFileAtomically('page.html', 'whole')
 setTimeout(() => console.log('went on'), 10_000)
 `,
-    )
-    expect(shell(`exec ${process.execPath} write.mjs`, own)).toMatchObject({ signal, stdout: '' })
-    expect(readdirSync(own)).toEqual(['page.html', 'write.mjs'])
-  })
+      )
+      expect(shell(`exec ${process.execPath} write.mjs`, own)).toMatchObject({ signal, stdout: '' })
+      expect(readdirSync(own)).toEqual(['page.html', 'write.mjs'])
+    },
+  )
 })

@@ -2,19 +2,19 @@ import { describe, expect, it } from 'vitest'
 import { counted, plural } from '../core/text/quantities.ts'
 import { duration, elapsed, size, sized, whole } from './quantities.ts'
 
-describe('limits as people write them', () => {
-  it('are durations', () => {
+describe('option parsers', () => {
+  it('parse durations and reject invalid ones', () => {
     expect(['500ms', '30s', '1.5m', '2h'].map(duration)).toEqual([500, 30_000, 90_000, 7_200_000])
     for (const text of ['', '30', 's', '5x', '-5s', '0s', '1e3s', 'constructor', '5 s'])
       expect(() => duration(text), text).toThrow('Expected a duration')
   })
 
-  it('are sizes', () => {
+  it('parse sizes and reject invalid ones', () => {
     expect(['64k', '500m', '4g', '4G', '1gb', '1GiB'].map(size)).toEqual([2 ** 16, 500 * 2 ** 20, 2 ** 32, 2 ** 32, 2 ** 30, 2 ** 30])
     for (const text of ['', '4', 'g', '4t', '0g', '-1g']) expect(() => size(text), text).toThrow('Expected a size')
   })
 
-  it('are whole numbers', () => {
+  it('parse integers and reject invalid ones', () => {
     expect(whole(0)('12')).toBe(12)
     expect(whole(Number.MIN_SAFE_INTEGER)('-3')).toBe(-3)
     for (const text of ['', '1.5', 'x', '0x10', '1e3', '-1', '99999999999999999999'])
@@ -22,8 +22,8 @@ describe('limits as people write them', () => {
   })
 })
 
-describe('measurements as people read them', () => {
-  it('are counts, times and sizes', () => {
+describe('formatters', () => {
+  it('format counts, durations and sizes', () => {
     expect([counted(1745408), plural(1, 'state'), plural(0, 'state'), plural(2, 'match', 'matches')]).toEqual([
       '1,745,408',
       '1 state',

@@ -1,7 +1,7 @@
-/** Limits as people write them (`30s`, `4g`), and measurements as people read them. */
+/** Parsers for numeric option values (`30s`, `4g`), and formatters for measurements. */
 import { InvalidArgumentError } from 'commander'
 
-/** A whole number of at least `least`. */
+/** Returns an option parser for safe integers of at least `minimum`. */
 export function whole(least: number): (text: string) => number {
   return (text) => {
     const value = /^-?\d+$/.test(text) ? Number(text) : Number.NaN
@@ -10,21 +10,21 @@ export function whole(least: number): (text: string) => number {
   }
 }
 
-/** A duration in milliseconds: `500ms`, `30s`, `5m`, `2h`. */
+/** Parses a duration such as `500ms`, `30s`, `5m` or `2h` into milliseconds. */
 export function duration(text: string): number {
   const milliseconds = quantity(text, { ms: 1, s: 1000, m: 60_000, h: 3_600_000 })
   if (milliseconds === null) throw new InvalidArgumentError('Expected a duration such as 500ms, 30s, 5m or 2h.')
   return milliseconds
 }
 
-/** A size in bytes: `500m`, `4g`. */
+/** Parses a size such as `500m` or `4g` into bytes. The units are powers of 1024. */
 export function size(text: string): number {
   const bytes = quantity(text.toLowerCase().replace(/(?<=[kmg])i?b$/, ''), { k: 2 ** 10, m: 2 ** 20, g: 2 ** 30 })
   if (bytes === null) throw new InvalidArgumentError('Expected a size such as 500m or 4g.')
   return bytes
 }
 
-/** `0.21 s`, `34 s`, `2 min 5 s` */
+/** Formats a duration: `0.21 s`, `34.3 s`, `2 min 5 s`. */
 export function elapsed(seconds: number): string {
   if (seconds < 10) return `${seconds.toFixed(2)} s`
   if (seconds < 60) return `${seconds.toFixed(1)} s`
@@ -32,7 +32,7 @@ export function elapsed(seconds: number): string {
   return `${hours > 0 ? `${hours} h ` : ''}${minutes} min ${rest} s`
 }
 
-/** `812 kB`, `1.2 GB` */
+/** Formats a size in decimal units: `812 kB`, `1.2 GB`. */
 export function sized(bytes: number): string {
   const [unit, name] = bytes >= 1e9 ? [1e9, 'GB'] : bytes >= 1e6 ? [1e6, 'MB'] : [1e3, 'kB']
   const value = bytes / unit

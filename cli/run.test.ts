@@ -12,10 +12,10 @@ import { runCli } from './testing/io.ts'
 const folder = mkdtempSync(join(tmpdir(), 'counterpoint-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-/** Three resource managers, so that a check takes no time; `allCommit` cannot be reached in nine steps. */
+/** Three resource managers keep the checks fast. */
 const small = ['two-phase-commit', '--set', 'resourceManagers=3']
 
-/** A witness that the engine has found, as a trace to read. */
+/** A real witness trace, as input for `show` and `replay`. */
 const witness = check(twoPhaseCommit, { constants: { resourceManagers: 2 } }).properties['allAbort']?.trace
 if (!witness) throw new Error('two-phase commit can abort')
 const witnessFile = join(folder, 'witness.json')
@@ -64,7 +64,7 @@ describe('counterpoint list', () => {
     for (const line of text.stdout.split('\n')) expect(line.length).toBeLessThanOrEqual(80)
   })
 
-  it('shows all of one model, which may be named by what it is about', async () => {
+  it('describes one model, found by name or by topic', async () => {
     const { stdout } = await runCli(['list', 'chubby'])
     for (const word of ['constants', 'properties', 'covers', 'omits']) expect(stdout).toContain(`\n  ${word}`)
     expect((await runCli(['list', 'visibility timeout'])).stdout).toMatch(/^sqs: /)
@@ -77,7 +77,7 @@ describe('counterpoint list', () => {
 })
 
 describe('counterpoint check', () => {
-  it('reports what holds, what was covered and how to repeat it', async () => {
+  it('reports the verdicts, the coverage and the reproduce command', async () => {
     const { status, stdout, stderr } = await runCli(['check', ...small])
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' })
     const stable = stdout.replace(/^\d.*states\/s.*\n.*ran.*$/m, '<what it took>')
@@ -118,7 +118,7 @@ describe('counterpoint check', () => {
     `)
   })
 
-  it('prints the result as one JSON document, with the names that are published', async () => {
+  it('prints one JSON document with the documented field names', async () => {
     const { status, stdout, stderr } = await runCli(['check', ...small, '--json'])
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' })
     expect(JSON.parse(stdout)).toMatchObject({
@@ -140,7 +140,7 @@ describe('counterpoint check', () => {
     })
   })
 
-  it('ends inconclusive at a limit, and says which and what was covered', async () => {
+  it('is inconclusive at a limit, and reports the limit and the coverage', async () => {
     const { status, stdout } = await runCli(['check', ...small, '--max-states', '100'])
     expect(status).toBe(3)
     expect(stdout).toMatch(/^\? consistent {2}inconclusive {2}no resource/m)
@@ -163,7 +163,7 @@ describe('counterpoint check', () => {
     expect(stdout).toContain('strategy   PCT walks: seed 1, 50 walks of at most 100 steps, bug depth 3')
   })
 
-  it('checks only the properties that it is asked for', async () => {
+  it('checks only the properties selected with --property', async () => {
     const { status, stdout } = await runCli(['check', ...small, '--property', 'consistent'])
     expect(status).toBe(0)
     expect(stdout).toContain('✓ consistent  holds')
@@ -171,7 +171,7 @@ describe('counterpoint check', () => {
     expect(stdout).toContain('✓ holds: every checked property holds; all 288')
   })
 
-  it('shows and saves the witness that it is asked for, and looks no further', async () => {
+  it('stops at the witness of --witness, and shows and saves it', async () => {
     const asked = ['check', ...small, '--witness', 'allAbort']
     const { status, stdout } = await runCli([...asked, '--out', 'asked.json', '--html', 'asked.html'], { cwd: folder })
     expect(status).toBe(0)
@@ -189,7 +189,7 @@ describe('counterpoint check', () => {
     expect((await runCli([...asked, '--strategy', 'random'])).stdout).toContain('minimized: no single step can be removed\n')
   })
 
-  it('says so where nothing was written', async () => {
+  it('reports that --out wrote nothing when there is no counterexample', async () => {
     const out = join(folder, 'none.json')
     const { status, stdout } = await runCli(['check', ...small, '--out', out])
     expect(status).toBe(0)
@@ -197,19 +197,19 @@ describe('counterpoint check', () => {
     expect(existsSync(out)).toBe(false)
   })
 
-  it('prints what is known when it is interrupted', async () => {
+  it('prints a partial result when interrupted', async () => {
     const long = ['check', 'two-phase-commit', '--set', 'resourceManagers=8']
     const { status, stdout, stderr } = await runCli(long, { interruptsAt: [1000] })
     expect(status).toBe(130)
     expect(stderr).toBe('interrupted; stopping the search (press Ctrl-C again to quit at once)\n')
     expect(stdout).toContain('? inconclusive: interrupted; no violation in the')
     expect(stdout).toContain('\nreproduce: counterpoint check two-phase-commit --set resourceManagers=8\n')
-    // One key press may arrive twice; two end the process.
+    // One key press may arrive as two signals. Only a later second signal exits immediately.
     expect(await runCli(long, { interruptsAt: [1000, 1010] })).toMatchObject({ status: 130, exited: false })
     expect(await runCli(long, { interruptsAt: [1000, 2000] })).toMatchObject({ status: 130, exited: true })
   })
 
-  it('colours only where it is wanted', async () => {
+  it('uses colour according to the terminal, NO_COLOR and FORCE_COLOR', async () => {
     const coloured = async (options: Parameters<typeof runCli>[1]) => (await runCli(['check', ...small], options)).stdout.includes('\x1b[')
     expect(await coloured({})).toBe(false)
     expect(await coloured({ outputTerminal: 100 })).toBe(true)
@@ -219,7 +219,7 @@ describe('counterpoint check', () => {
     expect(await coloured({ outputTerminal: 100, env: { FORCE_COLOR: '0' } })).toBe(false)
   })
 
-  it('is as wide as the terminal, and 80 columns elsewhere', async () => {
+  it('fits the terminal width, or 80 columns without a terminal', async () => {
     const widest = async (options: Parameters<typeof runCli>[1]) => {
       const { stdout } = await runCli(['check', 'two-phase-commit', '--max-states', '3000'], options)
       return Math.max(
@@ -235,7 +235,7 @@ describe('counterpoint check', () => {
 })
 
 describe('counterpoint show and replay', () => {
-  it('draw a trace, and say whether what it shows still occurs', async () => {
+  it('draw a trace, and report whether its witness still occurs', async () => {
     const shown = await runCli(['show', witnessFile])
     expect(shown).toMatchObject({ status: 0, stderr: '' })
     expect(shown.stdout).toContain('\n✓ every resource manager aborts\n  allAbort is witnessed\n')
@@ -254,7 +254,7 @@ describe('counterpoint show and replay', () => {
     })
   })
 
-  it('do not take a trace for a proof that there is no witness', async () => {
+  it('are inconclusive when a trace no longer witnesses its property', async () => {
     const file = join(folder, 'shorter.json')
     writeFileSync(file, writeTrace({ ...witness, steps: witness.steps.slice(0, 1) }))
     const { status, stdout } = await runCli(['replay', file])
@@ -263,15 +263,15 @@ describe('counterpoint show and replay', () => {
     expect((await runCli(['show', file])).stdout).toContain('? allAbort is not witnessed after step 1 any more')
   })
 
-  it('draw as wide as asked', async () => {
+  it('respect --width', async () => {
     const { stdout } = await runCli(['show', witnessFile, '--width', '44'])
-    // Commands are to be copied, and stay whole.
+    // Commands are not wrapped, so that they can be copied.
     for (const line of stdout.slice(0, stdout.indexOf('\nreplay:')).split('\n')) expect(line.length).toBeLessThanOrEqual(44)
   })
 })
 
 describe('bad usage', () => {
-  /** The one line on standard error of a run that must end with status 2 and print nothing else. */
+  /** Runs a command, expects status 2 with a one-line error and no other output, and returns the message. */
   async function refusal(...argv: string[]): Promise<string> {
     const { status, stdout, stderr } = await runCli(argv, { cwd: folder })
     expect({ status, stdout }, stderr).toEqual({ status: 2, stdout: '' })
@@ -279,7 +279,7 @@ describe('bad usage', () => {
     return stderr.slice('error: '.length, -1)
   }
 
-  it('is an unknown model, command or option, with the nearest spelling', async () => {
+  it('rejects an unknown model, command or option, and suggests the nearest spelling', async () => {
     expect(await refusal('check', 'two-phase-comit')).toBe(
       'unknown model "two-phase-comit"; did you mean "two-phase-commit"? (for a file, give its path: ./two-phase-comit.ts)',
     )
@@ -290,7 +290,7 @@ describe('bad usage', () => {
     expect(await refusal('check', 'raft', '--seed')).toBe("option '--seed <n>' argument missing")
   })
 
-  it('is an unknown constant, bug or property', async () => {
+  it('rejects an unknown constant, bug or property', async () => {
     expect(await refusal('check', 'two-phase-commit', '--set', 'resourceManager=3')).toBe(
       'model two-phase-commit: unknown constant "resourceManager"; did you mean "resourceManagers"?',
     )
@@ -311,7 +311,7 @@ describe('bad usage', () => {
     )
   })
 
-  it('is a constant that is out of range, or no assignment', async () => {
+  it('rejects a constant that is out of range or not of the form name=value', async () => {
     for (const value of ['0', '13', '2.5', 'many', '']) {
       expect(await refusal('check', 'two-phase-commit', '--set', `resourceManagers=${value}`)).toBe(
         `model two-phase-commit: resourceManagers must be 1 to 12, got "${value}"`,
@@ -323,7 +323,7 @@ describe('bad usage', () => {
     expect(await refusal('check', 'two-phase-commit', '--set', '=3')).toContain('expected name=value')
   })
 
-  it('is an option that would do nothing', async () => {
+  it('rejects an option that would have no effect', async () => {
     for (const other of [['--symmetry'], ['--strategy', 'dfs']])
       expect(await refusal('check', 'raft', '--workers', '2', ...other)).toBe(
         '--workers is for breadth-first searches without --symmetry, for random walks, and for several checks; remove it',
@@ -334,7 +334,7 @@ describe('bad usage', () => {
     )
   })
 
-  it('is a limit that is no number', async () => {
+  it('rejects an invalid limit or strategy', async () => {
     expect(await refusal('check', 'raft', '--max-states', 'many')).toBe(
       "option '--max-states <n>' argument 'many' is invalid. Expected a whole number of at least 1.",
     )
@@ -347,7 +347,7 @@ describe('bad usage', () => {
     expect(await refusal('check', 'raft', '--strategy', 'best')).toContain('Allowed choices are bfs, dfs, random, pct.')
   })
 
-  it('is a place to which no trace can be written, before the search', async () => {
+  it('rejects an unwritable --out before the search', async () => {
     expect(await refusal('check', 'raft', '--out', 'missing/trace.json')).toBe(
       '--out missing/trace.json: folder missing not found; create it first',
     )
@@ -356,7 +356,7 @@ describe('bad usage', () => {
     expect(await refusal('check', 'raft', '--out', 'taken')).toBe('--out taken: not a regular file; choose another name')
   })
 
-  it('is a place where something else would be lost', async () => {
+  it('rejects an output that would overwrite an input or another output', async () => {
     await runCli(['check', 'peterson', '--bug', 'after-you', '--out', 'kept.json'], { cwd: folder })
     const before = readFileSync(join(folder, 'kept.json'), 'utf8')
     for (const flag of ['--html', '--mermaid', '--itf', '--tlc'])
@@ -372,7 +372,7 @@ describe('bad usage', () => {
     )
   })
 
-  it('is a trace that is missing, damaged, foreign, or of another version', async () => {
+  it('rejects a trace that is missing, damaged, foreign or of an unsupported schema', async () => {
     const written = (name: string, text: string): string => {
       writeFileSync(join(folder, name), text)
       return name
@@ -401,7 +401,7 @@ describe('bad usage', () => {
     )
   })
 
-  it('is a trace that does not fit the model any more, with the step', async () => {
+  it('rejects a trace that the model no longer allows, and names the step', async () => {
     const steps = witness.steps.map((step, i) => (i === 1 ? { ...step, action: 'giveUp' } : step))
     writeFileSync(join(folder, 'old.json'), writeTrace({ ...witness, steps }))
     expect(await refusal('replay', 'old.json')).toBe(
@@ -409,7 +409,7 @@ describe('bad usage', () => {
     )
   })
 
-  it('does not keep a trace from being drawn that holds its own drawing', async () => {
+  it('still draws a self-contained trace whose model is missing', async () => {
     writeFileSync(join(folder, 'own.json'), writeTrace(selfContained(replay(twoPhaseCommit, witness))))
     const drawn = (await runCli(['show', 'own.json'], { cwd: folder })).stdout
     writeFileSync(
@@ -424,7 +424,7 @@ describe('bad usage', () => {
     expect(await refusal('show', 'gone.json', '--model', 'raft')).toContain('the trace is of model presumed-abort, not of model raft')
   })
 
-  it('is no command at all, which prints the help', async () => {
+  it('prints the help and exits with 2 without a command', async () => {
     const { status, stdout, stderr } = await runCli([])
     expect({ status, stdout }).toEqual({ status: 2, stdout: '' })
     expect(stderr).toContain('Usage: counterpoint [options] [command]')
@@ -445,15 +445,15 @@ describe('help and version', () => {
 })
 
 describe('minimizing', () => {
-  it('ends after a while, and says so', async () => {
+  it('stops at its time limit and reports that', async () => {
     const argv = ['check', 'peterson', '--bug', 'turn-before-flag', '--strategy', 'random']
     expect((await runCli(argv)).stdout).toContain('minimized: no single step can be removed\n')
     expect((await runCli(argv, { tick: 6000 })).stdout).toContain('minimization interrupted: some steps may be unnecessary\n')
   })
 })
 
-describe('the whole way', () => {
-  it.runIf(models.some(({ name }) => name === 'raft'))('from a known bug to a trace that replays', async () => {
+describe('end to end', () => {
+  it.runIf(models.some(({ name }) => name === 'raft'))('finds a known bug, and saves a trace that replay and show accept', async () => {
     const raft = models.find(({ name }) => name === 'raft')
     const bug = Object.keys(raft?.bugs ?? {})[0] as string
     const checked = await runCli(['check', 'raft', '--bug', bug, '--strategy', 'pct', '--out', 'raft.json'], { cwd: folder })
@@ -476,7 +476,7 @@ describe('the whole way', () => {
   })
 })
 
-it('an installation that lacks a file is to be repeated, and is no defect to report', () => {
+it('a missing module is reported as a broken installation, not as an internal error', () => {
   const written: string[] = []
   const output: Output = { write: (text) => void written.push(text), isTTY: false, columns: 80 }
   const io: Io = { stdout: output, stderr: output, env: {}, cwd: folder, onInterrupt: () => () => {}, exitNow: () => {} }

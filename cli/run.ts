@@ -9,9 +9,11 @@ import { exitStatus, type Io, printWidth } from './io.ts'
 import { packageVersion } from './package.ts'
 
 /**
- * Runs the command line.
+ * Parses the arguments and runs the command. Prints errors instead of throwing them.
  * @param argv the arguments after the program's name
  * @returns 0 holds, 1 violated, 2 bad usage or input, 3 inconclusive, 70 internal error, 130 interrupted
+ * @example
+ * process.exitCode = await run(['check', 'two-phase-commit', '--json'], processIo())
  */
 export async function run(argv: readonly string[], io: Io): Promise<number> {
   let status: number = exitStatus.holds
@@ -56,7 +58,7 @@ function root(io: Io): Command {
     )
 }
 
-/** Says `[options]` also of commands whose options are not loaded. */
+/** Formats a command for the help. Unlike the default, it shows `[options]` even if the command's options are not loaded. */
 function subcommandTerm(command: Command): string {
   return `${command.name()} ${command.usage()}`
 }
@@ -83,7 +85,7 @@ export function failed(error: unknown, io: Io, argv: readonly string[] = []): nu
   return exitStatus.internal
 }
 
-/** What a file holds, and errors quote, must not drive the reader's terminal. */
+/** Joins the lines of a message and escapes control characters, because errors may quote untrusted file content. */
 function oneLine(message: string): string {
   return visible(message.trim().replace(/\s*\n\s*/g, ' '))
 }

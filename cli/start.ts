@@ -7,10 +7,10 @@ import { guardExit } from './unhandled.ts'
 
 inlineLess()
 
-// What a user's model prints must not get between the results.
+// Send `console` output from a user's model to stderr, so that it does not mix with the results.
 globalThis.console = new Console(process.stderr, process.stderr)
 
 const io = processIo()
 const end = guardExit(io)
-// Setting the status, rather than exiting, lets what was written arrive.
+// Set the exit code instead of calling `process.exit`, so that buffered output is flushed.
 void run(process.argv.slice(2), io).then(end)

@@ -1,6 +1,6 @@
 /**
- * Ends the process where no command does: after an error that nothing caught, or when a user's file exits or never finishes loading.
- * The exit statuses that Node has for these would read as verdicts.
+ * Sets the exit status when the process ends outside a command: after an uncaught error, or when a user's file calls `process.exit` or
+ * never finishes loading. Node's own statuses for these cases would be mistaken for verdicts.
  */
 import { relative, sep } from 'node:path'
 import { framesOf } from '../checker/language/source-location.ts'
@@ -12,7 +12,7 @@ import { userFiles } from './loading/user-files.ts'
 import { packageFolder, sourceFolders } from './package.ts'
 import { failed } from './run.ts'
 
-/** @returns sets the exit status, once a command has returned it */
+/** Installs the process handlers. Returns a function that records the command's exit status, which a later `process.exit` cannot change. */
 export function guardExit(io: Io): (status: number) => void {
   let decided: number | null = null
   const decide = (status: number): void => {
@@ -39,7 +39,7 @@ export function guardExit(io: Io): (status: number) => void {
   return decide
 }
 
-/** What a user's file has caused, as a mistake in that file. */
+/** Converts an error to a `UserError` about a user's file, unless this package threw it or no such file is loaded. */
 function attributed(error: unknown): unknown {
   const frames = error instanceof Error ? framesOf(error) : []
   const file = userFiles.findLast(({ path }) => frames.some((frame) => frame.file === path)) ?? userFiles.at(-1)

@@ -1,4 +1,4 @@
-/** What the commands do if `process.platform` says Windows. */
+/** Tests the commands with `process.platform` set to `win32`. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -20,7 +20,7 @@ async function runOnWindows(command: string): Promise<Ran> {
 }
 
 it.each(['replay trace.json --on postgres', 'fuzz chubby --on zookeeper', 'maelstrom --bin node.js --workload echo'])(
-  'refuses %s in one line',
+  'rejects %s with a one-line error',
   async (command) => {
     const { status, stderr } = await runOnWindows(command)
     expect(stderr).toMatch(/^error: [^\n]* requires Linux or macOS; on Windows, [^\n]*WSL\n$/)
@@ -33,7 +33,7 @@ it.each([
   ['fuzz grow-only-counter --on yjs --runs 1', /conforms/],
   // The URL is rejected only after the target has been accepted.
   ['replay trace.json --on redis-transactions --target redis://127.0.0.1/jobs', /the database must be a number/],
-])('does not refuse %s', async (command, expected) => {
+])('does not reject %s for the platform', async (command, expected) => {
   const { stdout, stderr } = await runOnWindows(command)
   expect(stdout + stderr).toMatch(expected)
 })

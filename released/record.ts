@@ -64,7 +64,7 @@ for (const model of models)
     console.log(`${trace}: ${status} ${stderr}`)
   }
 
-/** Each command as people call it in scripts, in the recorded folder: quick, and one for each exit status. */
+/** Typical scripted commands, which run in the recorded folder. They are quick, and cover the exit statuses 0 to 3. */
 const commands = [
   'check two-phase-commit --set resourceManagers=3 --json',
   'check raft --bug vote-not-persisted --json',

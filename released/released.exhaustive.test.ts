@@ -1,4 +1,4 @@
-/** What each released version served, every later one serves: see record.ts. */
+/** Tests that the current version still supports everything recorded for each release. See record.ts. */
 import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -8,18 +8,18 @@ import { fieldsOf, namesOf, optionsOf, type Surface } from './surface.ts'
 
 const versions = readdirSync(import.meta.dirname).filter((name) => existsSync(join(import.meta.dirname, name, 'surface.json')))
 
-describe.each(versions)('what %s served', (version) => {
+describe.each(versions)('compatibility with %s', (version) => {
   const released = join(import.meta.dirname, version)
   const surface = JSON.parse(readFileSync(join(released, 'surface.json'), 'utf8')) as Surface
   let cwd = ''
   beforeAll(() => {
-    // Commands write beside what they read.
+    // Work on a copy, because some commands write next to their inputs.
     cwd = mkdtempSync(join(tmpdir(), 'counterpoint-released-'))
     cpSync(released, cwd, { recursive: true })
   })
   afterAll(() => rmSync(cwd, { recursive: true }))
 
-  it('every option of every command', async () => {
+  it('keeps every option of every command', async () => {
     const now = await optionsOf((argv) => runCli(argv))
     const lost = Object.entries(surface.options).flatMap(([command, options]) =>
       options.filter((option) => !now[command]?.includes(option)).map((option) => `${command} ${option}`),
@@ -27,12 +27,12 @@ describe.each(versions)('what %s served', (version) => {
     expect(lost).toEqual([])
   })
 
-  it('every constant, bug, property and table of every model', async () => {
+  it('keeps every constant, bug, property and table of every model', async () => {
     const now = new Set(await namesOf((argv) => runCli(argv)))
     expect(surface.names.filter((name) => !now.has(name))).toEqual([])
   })
 
-  it.each(surface.runs)('$command: exit status $status, and the fields of its document', async ({ command, status, fields }) => {
+  it.each(surface.runs)('$command exits with $status and keeps its JSON fields', async ({ command, status, fields }) => {
     const ran = await runCli(command.split(' '), { cwd })
     expect([ran.status, ran.stderr.startsWith('error: ')]).toEqual([status, status === 2])
     if (Object.keys(fields).length > 0) expect(lostFields(fields, fieldsOf(JSON.parse(ran.stdout)))).toEqual([])
@@ -54,13 +54,13 @@ describe.each(versions)('what %s served', (version) => {
     },
   )
 
-  it.each(readdirSync(join(released, 'traces')))('the trace %s', async (trace) => {
+  it.each(readdirSync(join(released, 'traces')))('replays and shows the trace %s', async (trace) => {
     expect(await runCli(['replay', `traces/${trace}`], { cwd })).toMatchObject({ status: 1, stderr: '' })
     expect(await runCli(['show', `traces/${trace}`], { cwd })).toMatchObject({ status: 0, stderr: '' })
   })
 })
 
-/** Fields that are gone or have another type; one that was always null may get a value. */
+/** Returns the fields that are missing or have changed type. A field that was always null may have any type. */
 function lostFields(then: Surface['runs'][number]['fields'], now: Surface['runs'][number]['fields']): string[] {
   return Object.entries(then).flatMap(([path, types]) => {
     const found = now[path]?.split(' ') ?? []
@@ -69,7 +69,7 @@ function lostFields(then: Surface['runs'][number]['fields'], now: Surface['runs'
   })
 }
 
-it('notices a field that is gone, and one whose type has changed', () => {
+it('the field comparison detects a missing field and a changed type', () => {
   const then = fieldsOf({ a: 1, b: [{ c: 'x' }, { c: null }], d: null })
   expect(lostFields(then, fieldsOf({ a: 2, b: [{ c: null }], d: 3, e: 4 }))).toEqual([])
   expect(lostFields(then, fieldsOf({ a: '1', b: [{}], d: null }))).toEqual(['a: number, now string', 'b[].c: null string, now undefined'])

@@ -1,4 +1,4 @@
-/** What programs and scripts of users rely on, as data: the exports of each entry point, options, exit statuses, and the fields of JSON documents. */
+/** Captures the public surface as data: the exports of each entry point, the options, the exit statuses and the JSON fields. */
 import { readFileSync } from 'node:fs'
 import { parseAst } from 'vitest/node'
 
@@ -6,7 +6,7 @@ export interface Surface {
   /** The options of each command. */
   readonly options: Readonly<Record<string, readonly string[]>>
   readonly runs: readonly CommandRun[]
-  /** What people name in commands and traces: `raft constants servers`. */
+  /** The names that commands and traces can refer to, such as `raft constants servers`. */
   readonly names: readonly string[]
   /** Directories written by `--disk`, each with the command that resumes it. Absent before 17b6742. */
   readonly checkpoints?: readonly { readonly command: string; readonly directory: string }[]
@@ -15,13 +15,13 @@ export interface Surface {
 export interface CommandRun {
   readonly command: string
   readonly status: number
-  /** The types that each field of its JSON document had, by path, such as `null string`. */
+  /** The types of each field of the JSON output, by path. Several types are separated by spaces, as in `null string`. */
   readonly fields: Readonly<Record<string, string>>
 }
 
 type Run = (argv: readonly string[]) => Promise<{ readonly stdout: string }>
 
-/** The options of every command, as its help lists them. */
+/** Returns the options of every command, parsed from its help. */
 export async function optionsOf(run: Run): Promise<Surface['options']> {
   const { stdout } = await run(['--help'])
   const names = [...(stdout.split('\nCommands:\n')[1] ?? '').matchAll(/^ {2}([a-z]+) /gm)].map(([, name = '']) => name)
@@ -33,7 +33,7 @@ export async function optionsOf(run: Run): Promise<Surface['options']> {
   return options
 }
 
-/** The constants, bugs, properties and tables of each model, as `list --json` has them. */
+/** Returns the constants, bugs, properties and tables of every model, from `list --json`. */
 export async function namesOf(run: Run): Promise<Surface['names']> {
   const kinds = ['constants', 'bugs', 'properties', 'tables'] as const
   const { models } = JSON.parse((await run(['list', '--json'])).stdout) as {
@@ -43,8 +43,8 @@ export async function namesOf(run: Run): Promise<Surface['names']> {
 }
 
 /**
- * Every field of a JSON document with the types of its values: `actions.receive.taken`, and for the elements of lists `levels[].verdict`.
- * The states of a model are its own.
+ * Returns the types of every field of a JSON document, by paths such as `actions.receive.taken` and `levels[].verdict`. Does not descend
+ * into `initial`, whose shape depends on the model.
  */
 export function fieldsOf(document: unknown): CommandRun['fields'] {
   const fields = new Map<string, Set<string>>()
@@ -74,7 +74,7 @@ interface Statement {
   readonly declaration?: { readonly type: string; readonly id?: Named; readonly declarations?: readonly { readonly id: Named }[] } | null
 }
 
-/** A module that compiles as long as an entry point has the exports that its source has now, each a type or a value as it is now. */
+/** Generates a module that re-exports the current exports of an entry point. It stops compiling if one of them is removed. */
 export function exportsOf(file: string, entry: string): string {
   const { body } = parseAst(readFileSync(file, 'utf8'), { lang: 'ts' }, file) as unknown as { readonly body: readonly Statement[] }
   const names = body.flatMap((statement): string[] => {

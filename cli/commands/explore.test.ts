@@ -32,10 +32,13 @@ describe('counterpoint explore', () => {
     expect(stdout).toMatch(/^exploring raft; press Ctrl-C to stop\nhttp:\/\/127\.0\.0\.1:\d+\/\?token=[\w-]{32}\n$/)
   })
 
-  it.each(['path=0.2.1', '#path=0.2.1', 'http://127.0.0.1:1/?token=gone#path=0.2.1'])('starts at the state of the link %s', async (link) => {
-    const { stdout } = await runCli(['explore', 'raft', '--at', link], { interruptsAt: [0] })
-    expect(stdout).toMatch(/\?token=[\w-]+#path=0\.2\.1\n$/)
-  })
+  it.each(['path=0.2.1', '#path=0.2.1', 'http://127.0.0.1:1/?token=gone#path=0.2.1'])(
+    'starts at the state of the link %s',
+    async (link) => {
+      const { stdout } = await runCli(['explore', 'raft', '--at', link], { interruptsAt: [0] })
+      expect(stdout).toMatch(/\?token=[\w-]+#path=0\.2\.1\n$/)
+    },
+  )
 
   it.each([
     [['explore', 'raff'], /^error: unknown model "raff"; did you mean "raft"\?/],

@@ -1,4 +1,4 @@
-/** The interface for running independent jobs, and its implementation on local threads. `queued-checks.ts` implements it on a queue. */
+/** The interface for running independent jobs, and its implementation on local threads. `queue-runner.ts` implements it on a queue. */
 import { setMaxListeners } from 'node:events'
 import type { Io } from '../io.ts'
 import type { Failed } from './queue.ts'

@@ -1,4 +1,10 @@
-/** Random walks that several threads share (`--workers`). */
+/**
+ * Runs the random walks of one check on several threads (`--workers`).
+ *
+ * The walks are divided into numbered batches. Threads claim them in order through two shared counters: `next`, the first unclaimed batch,
+ * and `end`, the first batch that is not needed. `end` only decreases, for example after a violation or an interrupt. A thread abandons its
+ * batch once that batch is at or beyond `end`.
+ */
 
 import { walkShares } from '../../checker/check.ts'
 import type { Model } from '../../checker/index.ts'
@@ -22,12 +28,15 @@ import type { WalkTask } from './task-thread.ts'
 const now = (): number => performance.timeOrigin + performance.now()
 const [next, end] = [0, 1]
 
-/** No block is needed from this one on. */
+/** Atomically lowers the `end` counter to `block`, which cancels that batch and all later ones. */
 function endAt(turns: Int32Array, block: number): void {
   for (let last = Atomics.load(turns, end); block < last; last = Atomics.load(turns, end)) Atomics.compareExchange(turns, end, last, block)
 }
 
-/** Takes the walks of a check together with other threads. What one of them fails to do is missing, and left to the caller. */
+/**
+ * Runs walks on this thread and on up to `workers - 1` others, and returns the batches of each thread. The batches of a failed thread are
+ * missing from the result; the caller must run them itself.
+ */
 export async function walkTogether(
   model: Model,
   request: CheckRequest,
@@ -46,7 +55,7 @@ export async function walkTogether(
     const begun = Math.min(walks, blocks.walks * Atomics.load(turns, next))
     progress.say(`${counted(begun)} of ${plural(walks, 'walk')} begun`)
   }, 100)
-  // Not the signal: they end by themselves soon after an interrupt, and have something to show then.
+  // An interrupt must not terminate the threads: they stop through the `end` counter, and return their partial results.
   const needless = new AbortController()
   const threadCount = fitThreads(Math.min(workers, count) - 1, io)
   const runner = new ThreadRunner<WalkTask, readonly WalkShare[]>(threadCount)
@@ -62,7 +71,7 @@ export async function walkTogether(
   })
   try {
     const own = await inSlices(sharesOf(model, task), () => undefined)
-    // Most counterexamples are found before the others have loaded the model.
+    // If the first batch decided the check, do not wait for the other threads, which are usually still loading the model.
     if (own[0]?.block === 0 && own[0].limit === null && Atomics.load(turns, end) === 1) needless.abort()
     await running
     progress.clear()
@@ -75,7 +84,7 @@ export async function walkTogether(
   }
 }
 
-/** What another thread does of it. */
+/** The worker thread's side: loads the model and runs batches until none is left. */
 export async function walksOf(task: WalkTask, io: Io): Promise<readonly WalkShare[]> {
   const { model } = await loadModel(task.walks.model, io.cwd)
   return finish(sharesOf(model, task))
@@ -83,7 +92,7 @@ export async function walksOf(task: WalkTask, io: Io): Promise<readonly WalkShar
 
 function sharesOf(model: Model, { walks: request, turns, began }: WalkTask): Generator<Progress, readonly WalkShare[], void> {
   const { timeMs } = request
-  // Starting the thread and loading the model has taken some of it.
+  // Subtract the time spent on starting the thread and loading the model.
   const left = timeMs === undefined ? {} : { timeMs: Math.max(1, timeMs - (now() - began)) }
   let block = 0
   const isNeeded = (): boolean => block < Atomics.load(turns, end)

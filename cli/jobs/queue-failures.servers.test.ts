@@ -1,4 +1,4 @@
-/** The queue with restricted, failing and restarting servers, and with submitters and workers that die or differ. Runs the build. */
+/** Tests the built CLI's queue with restricted, failing and restarting servers, and with submitters and workers that die or differ. */
 import { spawn, spawnSync } from 'node:child_process'
 import {
   appendFileSync,
@@ -157,7 +157,7 @@ suite(`server configurations${needs}`, () => {
     { name: 'a database that does not exist', path: '/16', error: /DB index is out of range.*correct the database number/ },
     { name: 'a database that does not exist, as a parameter', path: '?db=16', error: /DB index is out of range/ },
     { name: 'a database that is no number', path: '/jobs', error: /the database must be a number/ },
-  ])('$name: one line, status 2 and no keys', async ({ settings = [], setup = [], path = '', error }) => {
+  ])('$name: commands exit with 2 and a one-line error, and leave no keys', async ({ settings = [], setup = [], path = '', error }) => {
     const ports = new ServerSandbox('queue-ports')
     const free = String(await ports.freePort())
     onTestFinished(() => ports.close())
@@ -240,7 +240,7 @@ suite(`server failures${needs}`, () => {
     expect(await sweep.verdicts()).toEqual(['holds', 'holds', 'holds'])
   })
 
-  it('a suspended server ends submitters with status 2, keeps their results, and does not block a stopping worker', async () => {
+  it('a suspended server makes submitters exit with 2 and their results so far, and does not block a stopping worker', async () => {
     const { launch, startWorker, server, hold, began, redis } = await setUp()
     hold(3)
     const worker = await startWorker()

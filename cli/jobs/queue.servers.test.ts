@@ -1,4 +1,4 @@
-/** Checks that workers take from a queue. Runs the build, as users do. */
+/** Tests `check --queue` and `verify --queue` with the built CLI and real workers. */
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -32,7 +32,7 @@ describe.skipIf(redisProgram() === null)(`check --queue${redisProgram() === null
   const asked = (check: readonly string[], worker: readonly string[], workerFolder = folder, env = {}): Promise<Finished> =>
     withWorker(worker, workerFolder, () => start(['check', ...check, '--json', '--queue', url], folder, undefined, env))
 
-  /** Does something while one worker runs, in a folder of its own. */
+  /** Runs `use` while one worker is running in `workerFolder`. */
   async function withWorker<T>(worker: readonly string[], workerFolder: string, use: () => Promise<T>): Promise<T> {
     let stop = (): void => {}
     let ended: Promise<Finished> | undefined
@@ -51,8 +51,8 @@ describe.skipIf(redisProgram() === null)(`check --queue${redisProgram() === null
     }
   }
 
-  it.concurrent('gives the same summary as one machine, though a worker is killed in the middle', async () => {
-    // Where the workers of other tests do not look.
+  it.concurrent('matches a local sweep even if a worker is killed during a job', async () => {
+    // A separate database, so that the workers of concurrent tests do not take these jobs.
     const apart = `${url}/1`
     let ready = 0
     const stops: ((signal: NodeJS.Signals) => void)[] = []
@@ -60,7 +60,7 @@ describe.skipIf(redisProgram() === null)(`check --queue${redisProgram() === null
       start(['worker', 'two-phase-commit', '--workers', '1', '--queue', apart], tmpdir(), (text, kill) => {
         stops[i] = kill
         if (text.includes('waiting for checks')) ready++
-        // By then it has taken the next one.
+        // The worker has logged a result. After 50 ms it has taken its next job.
         else if (i === 0) setTimeout(() => kill('SIGKILL'), 50)
       }),
     )
@@ -74,7 +74,7 @@ describe.skipIf(redisProgram() === null)(`check --queue${redisProgram() === null
     expect(ended.map(({ stderr }) => stderr).join()).not.toContain('secret')
   })
 
-  it.concurrent('gives up a check that has killed three workers, but not one that was running beside it', async () => {
+  it.concurrent('fails a check that has killed three workers, but not one that ran beside it', async () => {
     const there = join(folder, 'deadly')
     mkdirSync(there)
     // The harmless check does not end before two workers have died, and takes long enough to die with a third.
@@ -94,7 +94,7 @@ describe.skipIf(redisProgram() === null)(`check --queue${redisProgram() === null
     expect(readFileSync(join(there, 'deaths'), 'utf8')).toBe('+++')
   })
 
-  it.concurrent('judges a model only where the worker has the same files', async () => {
+  it.concurrent('runs a check only on a worker with the same model files', async () => {
     const there = join(folder, 'there')
     mkdirSync(there)
     const model = lockModel
@@ -113,7 +113,7 @@ describe.skipIf(redisProgram() === null)(`check --queue${redisProgram() === null
     expect(mismatched.stderr).toContain(`no worker matches, waiting up to 10 s for one: ${difference}\n`)
   })
 
-  it.concurrent('judges a specification with the configuration that was asked for, and with every option', async () => {
+  it.concurrent('passes the TLA+ configuration and the search options to the worker', async () => {
     const lease = join(root, 'examples/tla/Lease.tla')
     cpSync(lease, join(folder, 'Lease.tla'))
     const text = readFileSync(lease.replace('.tla', '.cfg'), 'utf8')
@@ -124,7 +124,7 @@ describe.skipIf(redisProgram() === null)(`check --queue${redisProgram() === null
     expect(JSON.parse(stdout).checks).toMatchObject([{ verdict: 'holds', symmetry: { orbits: 314 } }])
   })
 
-  it.concurrent('judges histories as one machine does, also by a specification of the user that the worker was started with', async () => {
+  it.concurrent("verifies histories as a local run does, also with a user's specification", async () => {
     const there = join(folder, 'specs')
     mkdirSync(there)
     const spec = `import { register } from 'counterpoint/properties'\nexport default { ...register, name: 'mine' }\n`
@@ -159,7 +159,7 @@ describe.skipIf(redisProgram() === null)(`check --queue${redisProgram() === null
     })
   })
 
-  it('says what is wrong with its address, without the password', async () => {
+  it('rejects an invalid address or login without printing the password', async () => {
     const run = async (address: string) => (await start([...sweep, '--queue', address], tmpdir())).stderr
     expect(await run('localhost')).toBe('error: --queue: expected the address of a Redis or Valkey, such as redis://localhost:6379\n')
     expect(await run(url.replace('secret', 'secrets'))).toBe(

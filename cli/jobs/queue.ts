@@ -1,12 +1,13 @@
 /**
  * The queue's data in Redis, shared by submitters (`submit.ts`) and workers (`consumer.ts`).
  *
- * A *topic* is a model or a kind of history. Each *version* of a topic, that is each pair of a Counterpoint build and an edition of the
- * user's files, has its own BullMQ queue, so a worker never receives a job that it would run with other code. A job names no code or files.
+ * A *topic* is a model or a kind of history. A *version* of a topic is a Counterpoint build together with the digests of the user's files.
+ * Each version has its own BullMQ queue, so a worker never receives a job that it would run with other code. A job names no code or files.
  *
- * Beside BullMQ's keys there are:
+ * Besides BullMQ's keys there are:
  * - `bull:TOPIC:peer:ID`, the lease of a submitter or worker, which it renews while it lives. Workers cancel the jobs of a submitter
- *   without a lease. `bull:TOPIC:peers` is the set of these IDs.
+ *   without a lease.
+ * - `bull:TOPIC:peers`, the set of these IDs.
  * - `bull:TOPIC:results:ID`, a hash of the results that a submitter has not yet acknowledged.
  *
  * Every key expires unless a live peer renews it, and any key may vanish through eviction or a restart of the server. Submitters poll their
@@ -44,7 +45,7 @@ export interface WorkerPeer extends CodeVersion {
   readonly id: string
   /** How many jobs it runs at a time. */
   readonly slots: number
-  /** The submitters whose jobs it is running. Those may have an earlier edition than the worker has now. */
+  /** The submitters whose jobs it is running. They may have an earlier version of the files than the worker has now. */
   readonly serving: readonly string[]
   /** Why it takes no jobs, if its files have changed and cannot be loaded. */
   readonly loadError?: string
@@ -66,7 +67,7 @@ export interface StoredResult {
   readonly lateFiles: LateFiles
 }
 
-/** Why a job has no result. */
+/** The outcome of a job that produced no result, with the reason. */
 export interface Failed {
   readonly failed: string
 }

@@ -1,4 +1,4 @@
-/** Checks that workers run. */
+/** The `JobRunner` that sends checks to queue workers. */
 import { readFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { UserError } from '../../core/errors.ts'
@@ -13,13 +13,14 @@ import type { Topic } from './queue.ts'
 import { takeSnapshot } from './snapshot.ts'
 import { submit } from './submit.ts'
 
-/** A TLA+ specification has a topic for each of its configurations. */
+/** Returns the queue topic of a model. A TLA+ specification has one topic for each configuration. */
 export function checkTopic({ model, file }: LoadedModel): Topic {
   const [, name, configuration = `${name}.cfg`] = /([^\\/]+)\.tla(?:#(.+))?$/is.exec(file ?? '') ?? []
   const parts = ['counterpoint', model.name, ...(name === undefined ? [] : [basename(configuration)])]
   return { name: parts.map(encodeURIComponent).join('-'), noun: 'model' }
 }
 
+/** Connects to the queue. Rejects a specification that reads `IOEnv`, because workers have their own environments. */
 export async function queued(loaded: LoadedModel, url: string, io: Io): Promise<Runner> {
   const reader = loaded.parts.find((part) => part.endsWith('.tla') && /\bIOEnv\b/.test(readFileSync(part, 'utf8')))
   if (reader !== undefined)

@@ -1,4 +1,4 @@
-/** Many checks in one summary: the worst first, then the smallest counterexample, and the command that repeats it. */
+/** The text report of a sweep: one row per check with the worst verdicts first, then the shortest counterexample and its command. */
 import type { Model, Verdict, Violation } from '../../checker/index.ts'
 import { foundBy } from '../../checker/search/result.ts'
 import { countBy, sortBy } from '../../core/collections.ts'
@@ -14,7 +14,7 @@ import { type Checked, verdictOf } from './outcome.ts'
 
 const order: readonly Verdict[] = ['violated', 'inconclusive', 'holds']
 
-/** The counterexample, or witness, with the fewest steps. */
+/** Returns the counterexample or witness with the fewest steps, or `null` if there is none. */
 export function smallest(checked: readonly Checked[]): Violation | null {
   return sortBy(checked.flatMap(foundIn), ({ trace }) => trace.steps.length)[0] ?? null
 }
@@ -60,7 +60,7 @@ function headOf({ outcome }: Checked): StyledText {
   return [span(`${mark} ${verdict.padEnd(12)}`, ['bold', style])]
 }
 
-/** The constants, and the seed, in which the checks differ. */
+/** Labels a check by the constants and the seed that vary across the sweep. */
 function variantOf({ request }: Checked, all: readonly Checked[]): string {
   const names = Object.keys(request.constants ?? {}).filter((name) => all.some((other) => valueOf(other, name) !== valueOf(all[0], name)))
   const seed = all.some((other) => other.request.seed !== request.seed) ? [`seed ${request.seed}`] : []

@@ -25,7 +25,7 @@ describe('the checks of a sweep', () => {
     [{ sweep: ['a=1..200', 'b=1..200'] }, '--sweep and --seeds ask for 40000 checks; ask for at most 10000'],
     [{ sweep: ['inFlight=1..2'] }, 'constant inFlight is set by --set and --sweep; remove one of them'],
     [{ seeds: '1..4' }, '--seeds is for random walks; add --strategy random or --strategy pct'],
-  ])('are refused: %o', (sweep, message) => {
+  ])('are rejected for %o', (sweep, message) => {
     expect(() => requestsOf(given, sweep)).toThrow(message)
   })
 })

@@ -1,20 +1,20 @@
-/** The checks that `--sweep` and `--seeds` ask for: one for each combination of their values. */
+/** Expands `--sweep` and `--seeds` into one check for each combination of their values. */
 import { UserError } from '../../core/errors.ts'
 import { assigned } from '../commands/command.ts'
 import { type CheckRequest, quoted } from '../output/reproduce.ts'
 
-/** More at once are a slip: `1..1000000` for `1..10`. */
+/** A larger sweep is almost certainly a typo, such as `1..1000000` for `1..10`. */
 const requestsMax = 10_000
 
 export interface Sweep {
-  /** Each as `name=from..to`, or `name=value,value`. */
+  /** Each entry is `name=from..to` or `name=value,value`. */
   readonly sweep?: readonly string[]
-  /** `from..to` */
+  /** A range `from..to`, or a list of values. */
   readonly seeds?: string
 }
 
 /**
- * @returns the checks, the last constant changing fastest
+ * Returns one request for each combination. The seed varies fastest, then the last constant.
  * @throws UserError `bad-option`
  */
 export function requestsOf(request: CheckRequest, { sweep = [], seeds }: Sweep): readonly CheckRequest[] {
@@ -49,7 +49,7 @@ function valuesOf(text: string, option: string): readonly string[] {
   return Array.from({ length: last - first + 1 }, (_, i) => `${first + i}`)
 }
 
-/** Commas within a set, as TLA+ has them for constants, separate nothing. */
+/** Splits at commas, except inside the braces of a TLA+ set. */
 function listed(text: string): readonly string[] {
   const values: string[] = []
   for (const piece of text.split(',')) {

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { RunningJobs } from './running-jobs.ts'
 
-it('no job begins while a last try waits or runs', async () => {
+it('no job begins while an exclusive job waits or runs', async () => {
   const jobs = new RunningJobs()
   const ends: (() => void)[] = []
   const begins = (...areLastTries: boolean[]): boolean[] =>

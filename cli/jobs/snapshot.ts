@@ -23,13 +23,18 @@ export function hasChanged({ parts, edition }: FileSnapshot): boolean {
   }
 }
 
-/** The digests of files that were first read during a job, by their paths relative to the model's folder. An edition cannot include them. */
+/**
+ * The digests of files that were first read during a job, by their paths relative to the model's folder. A snapshot cannot include them.
+ */
 export type LateFiles = Readonly<Record<string, string>>
 
 /** A job's outcome as a worker's thread returns it. */
 export type WithLateFiles<Outcome> = Outcome & { readonly lateFiles?: LateFiles }
 
-/** @param parts the model's files before the job, its own file first */
+/**
+ * Digests the files that the model has imported or read since `parts` was recorded.
+ * @param parts the model's files before the job, main file first
+ */
 export function digestLateFiles(parts: readonly string[]): LateFiles {
   const [main] = parts
   if (main === undefined) return {}

@@ -214,7 +214,7 @@ class Submitter<Outcome> {
     for (const job of batch) job.isAdded = true
   }
 
-  /** Jobs that a worker has locked stay. */
+  /** Removes jobs from Redis. Jobs that a worker has locked remain. */
   async #removeJobs(ids: readonly string[]): Promise<void> {
     await Promise.all(ids.map((id) => this.#queue.remove(id)))
     for (const id of ids) this.#obsolete.delete(id)

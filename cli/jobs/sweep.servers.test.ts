@@ -1,4 +1,4 @@
-/** Many checks at once, in threads of this machine. Runs the build, as users do. */
+/** Tests sweeps, tables and random walks on local threads, with the built CLI. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -10,14 +10,14 @@ import { lockModel, tableModel } from '../testing/user-model.ts'
 const folder = mkdtempSync(join(tmpdir(), 'counterpoint-sweep-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-/** Writes the model with tables, after some statements and with something before the one of an action. */
+/** Writes a variant of the table model, with `first` inserted at the top and `inAction` inside its `read` action. */
 function modelFile(name: string, first = '', inAction = '', model = tableModel): string {
   const imports = "import { existsSync, writeFileSync } from 'node:fs'\nimport { isMainThread } from 'node:worker_threads'"
   writeFileSync(join(folder, name), `${imports}\n${first}\n${model.replace('s.seen[i] = s.counter', `${inAction}\n$&`)}`)
   return `./${name}`
 }
 
-/** What does not depend on speed and threads. */
+/** Runs a check, and returns its JSON result without the fields that depend on timing or thread count. */
 async function found(...argv: string[]) {
   const { status, stdout, stderr } = await start(['check', ...argv, '--json'], folder)
   const varying = ['workers', 'seconds', 'statesPerSecond', 'bytesPerState', 'stateBytes', 'memoBytes', 'modelRuns']
@@ -26,7 +26,7 @@ async function found(...argv: string[]) {
 }
 
 describe('check --sweep', () => {
-  it('judges each instance, tells the worst first, and draws the smallest counterexample', async () => {
+  it('checks each instance, lists the worst first, and draws the shortest counterexample', async () => {
     const bug = ['check', 'token-ring', '--bug', 'pass-while-inside', '--sweep', 'nodes=2..4']
     const { status, stdout, stderr } = await start(bug, tmpdir())
     expect({ status, stderr }).toEqual({ status: 1, stderr: '' })
@@ -38,19 +38,19 @@ describe('check --sweep', () => {
     )
   })
 
-  it('names the actions that none of the checks has enabled', async () => {
+  it('lists the actions that were not enabled in any check', async () => {
     const rare = (name: string, clients: number) => `${name}: on.action({ when: () => c.clients === ${clients}, then: () => {} }),`
     writeFileSync(join(folder, 'rare.ts'), lockModel.replace('release:', `${rare('withThree', 3)} ${rare('withFour', 4)} $&`))
     const { stdout } = await start(['check', './rare.ts', '--sweep', 'clients=2..3'], folder)
     expect(stdout).toContain('\nnever enabled in any of them: withFour\n')
   })
 
-  it('has nothing to warn of with many threads', async () => {
+  it('prints no listener warning with more than ten threads', async () => {
     const { result, stderr } = await found('token-ring', '--strategy', 'random', '--walks', '1', '--seeds', '1..11', '--workers', '11')
     expect([result.document.checks.length, stderr]).toEqual([11, ''])
   })
 
-  it('refuses ranges that are none, and names what the model refuses', async () => {
+  it('rejects an empty range, and lists the constants that the model refuses', async () => {
     const run = async (...more: string[]) => (await start(['check', ...more], tmpdir())).stderr
     expect(await run('raft', '--sweep', 'servers=3..1')).toBe('error: --sweep servers=3..1: the range is empty; write 1..3\n')
     const { status, stdout } = await start(['check', 'dynamo', '--set', 'nodes=2', '--sweep', 'N=2..3'], tmpdir())
@@ -63,13 +63,13 @@ describe('check --strategy random --workers', () => {
   it.each([
     ['where all holds', ['two-phase-commit', '--strategy', 'random', '--walks', '25000', '--max-depth', '5']],
     ['where there is a counterexample', ['raft', '--bug', 'vote-without-log-check', '--strategy', 'pct', '--walks', '30000']],
-  ])('finds what one thread finds, %s', async (_, argv) => {
+  ])('gives the same result as one thread, %s', async (_, argv) => {
     const alone = await found(...argv, '--workers', '1')
     expect((await found(...argv, '--workers', '2')).result).toEqual(alone.result)
     expect((await found(...argv)).result).toEqual(alone.result)
   })
 
-  it('says how many threads have walked', async () => {
+  it('reports the number of threads that ran walks', async () => {
     // The first thread cannot take all walks before the second has begun.
     const waiting = modelFile('waiting.ts', '', "if (isMainThread) while (!existsSync('begun')) {} else writeFileSync('begun', '')")
     const argv = [waiting, '--strategy', 'random', '--walks', '25000']
@@ -80,12 +80,12 @@ describe('check --strategy random --workers', () => {
 })
 
 describe('check --table --workers', () => {
-  it('finds in every cell what one search after the other finds', async () => {
+  it('gives the same cells as a sequential run', async () => {
     const file = modelFile('table.ts')
     expect(await found(file, '--table', '--workers', '2')).toEqual(await found(file, '--table', '--workers', '1'))
   })
 
-  it('ends where the model throws in a cell', async () => {
+  it('exits with 2 and names the cell when the model throws', async () => {
     const file = modelFile('throwing.ts', '', "if (c.lock === 'none') throw new Error('no lock')")
     const { status, stderr } = await start(['check', file, '--table', '--workers', '2'], folder)
     expect(status).toBe(2)
@@ -98,7 +98,7 @@ describe('a model that cannot be loaded twice', () => {
     ['walks', ['--strategy', 'random', '--walks', '25000']],
     ['tables', ['--table']],
     ['sweeps', ['--sweep', 'rounds=1..3']],
-  ])('is checked by one thread, which says so: %s', async (_, argv) => {
+  ])('falls back to the main thread with a notice: %s', async (_, argv) => {
     const once = modelFile('once.ts', "if (!isMainThread) throw new Error('only once')")
     const { result, workers = 1, stderr } = await found(once, ...argv, '--workers', '2')
     expect(stderr).toMatch(/^going on with one thread, as another one failed: \.\/once\.ts:3:\d+: .*only once\n$/)

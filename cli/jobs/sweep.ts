@@ -1,4 +1,4 @@
-/** `counterpoint check --sweep`: many checks of one model, on all cores or on many machines, with one summary. */
+/** `counterpoint check --sweep`: runs many checks of one model, on local threads or a queue, and prints one summary. */
 import { checkedProgram } from '../../checker/check.ts'
 import type { Verdict } from '../../checker/index.ts'
 import { checkOptionNames } from '../../checker/language/options.ts'
@@ -18,13 +18,14 @@ import { smallest, sweepText } from './report.ts'
 
 export interface SweepOptions {
   readonly json: boolean
-  /** Whether the first violation ends the rest. */
+  /** Whether the first violation cancels the remaining checks. */
   readonly failFast: boolean
   /** Warnings about the command as a whole. */
   readonly warnings?: readonly string[]
   readonly runnerFor: (loaded: LoadedModel) => Promise<Runner>
 }
 
+/** Runs the checks of a sweep, prints the summary and returns the exit status. All requests must name the same model. */
 export async function checkAll(requests: readonly CheckRequest[], options: SweepOptions, io: Io): Promise<number> {
   const { json, failFast, runnerFor } = options
   const [{ model: name, out } = { model: '' }] = requests
@@ -74,7 +75,7 @@ export async function checkAll(requests: readonly CheckRequest[], options: Sweep
   return interruption.signal.aborted ? exitStatus.interrupted : exitStatus[verdict]
 }
 
-/** Why the model refuses what this check gives it. Whatever is wrong with all of them ends the command. */
+/** Returns the message with which the model rejects this check's constants, or `null`. Rethrows other errors, which end the sweep. */
 function refusalOf({ model }: LoadedModel, request: CheckRequest): string | null {
   try {
     checkedProgram(model, pick(request, checkOptionNames))
@@ -85,12 +86,12 @@ function refusalOf({ model }: LoadedModel, request: CheckRequest): string | null
   }
 }
 
-/** Checks often share a warning; the summary has it once. */
+/** Merges the warnings of all checks, without duplicates. */
 function collectWarnings(general: readonly string[], checked: readonly Checked[]): readonly string[] {
   return [...new Set([...general, ...checked.flatMap(({ outcome }) => ('result' in outcome ? outcome.result.warnings : []))])]
 }
 
-/** Constants that the model refuses have no verdict. */
+/** Returns the worst verdict, ignoring checks whose constants the model rejected. */
 function worst(checked: readonly Checked[]): Verdict {
   const verdicts = checked.filter(({ outcome }) => !('refused' in outcome)).map(({ outcome }) => verdictOf(outcome))
   return verdicts.find((verdict) => verdict === 'violated') ?? verdicts.find((verdict) => verdict === 'inconclusive') ?? 'holds'

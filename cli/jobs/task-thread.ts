@@ -1,4 +1,4 @@
-/** A thread of this process, and the tasks that it takes. */
+/** A worker thread and the messages that it accepts. Use it through `job-runner.ts`. */
 import { Worker } from 'node:worker_threads'
 import type { HistoryTask } from '../commands/verify/remote-job.ts'
 import type { Edition } from '../loading/source-digests.ts'
@@ -10,15 +10,15 @@ export type WorkerTask = { readonly load: string } | { readonly source: string }
 
 export interface CheckTask {
   readonly request: CheckRequest
-  /** What the model's files must be, where another machine asks. */
+  /** For a queue job, the digests that the model's files must have. */
   readonly edition?: Edition
 }
 
-/** A thread for one task at a time; another one takes its place if it ends. */
+/** A worker thread that runs one task at a time. It starts on demand, and is replaced if it exits. */
 export class TaskThread {
   #thread: Worker | null = null
 
-  /** What comes of a task; `null` where the signal has ended it. */
+  /** Runs a task. Returns `Failed` if the thread dies, or `null` if the signal aborts, which terminates the thread. */
   run<Result>(task: WorkerTask, signal: AbortSignal): Promise<Result | Failed | null> {
     if (signal.aborted) return Promise.resolve(null)
     this.#thread ??= new Worker(new URL('./thread.js', import.meta.url))
@@ -50,8 +50,8 @@ export class TaskThread {
 
 export interface WalkTask {
   readonly walks: CheckRequest
-  /** In memory that all threads share: the next block that nobody has begun, and the first that nobody needs. */
+  /** Two counters in shared memory: the next unclaimed batch, and the first batch that is not needed. */
   readonly turns: Int32Array
-  /** When the check began, by a clock that all threads have. */
+  /** The start of the check in milliseconds since the epoch, which is comparable across threads. */
   readonly began: number
 }

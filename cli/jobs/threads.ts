@@ -1,4 +1,4 @@
-/** Runs checks on this machine, several at a time, in threads. */
+/** The `JobRunner` that runs checks on this machine. */
 import { setMaxListeners } from 'node:events'
 import type { Model } from '../../checker/index.ts'
 import type { Io } from '../io.ts'
@@ -12,8 +12,9 @@ import { type FileSnapshot, takeSnapshot } from './snapshot.ts'
 import type { CheckTask } from './task-thread.ts'
 
 /**
- * @param count how many checks run at a time
- * @param model is checked by the main thread if no other thread can load it
+ * Creates a runner that runs checks on threads. A check that reaches the memory limit is repeated in its own process after the others.
+ * @param count the maximum number of concurrent checks
+ * @param model is checked on the main thread if no other thread can load it
  */
 export function threads(count: number, model: Model, io: Io): Runner {
   const ending = new AbortController()

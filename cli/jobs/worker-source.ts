@@ -1,4 +1,4 @@
-/** A model or specification that a worker was started with. Every job loads its files anew, so the worker follows changes to them. */
+/** A model or specification that a worker was started with. Every job reloads its files, so the worker follows changes to them. */
 import { resolve } from 'node:path'
 import { isModel } from '../../checker/language/model.ts'
 import { isSpec } from '../../properties/spec.ts'

@@ -1,4 +1,4 @@
-/** Why a user's model file could not be loaded, in one line: the place as exactly as the error tells it, and what is wrong there. */
+/** Formats the errors of a user's file as one line with the most precise source location available. */
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { relative } from 'node:path'
@@ -8,8 +8,9 @@ import { isUserError } from '../../core/errors.ts'
 import { blameAddressSpace } from '../jobs/address-space.ts'
 
 /**
+ * Describes why importing a file failed.
  * @param path the absolute path of the file
- * @param shown the file as the user named it
+ * @param displayPath the path as the user wrote it
  */
 export function loadFailure(error: unknown, path: string, shown: string): string {
   if (isUserError(error)) return `${shown}: ${error.message}`
@@ -17,7 +18,7 @@ export function loadFailure(error: unknown, path: string, shown: string): string
   const [message = ''] = error.message.split('\n')
   const addressSpace = /WebAssembly.*(memory|allocate)/i.test(message) ? blameAddressSpace(shown) : null
   if (addressSpace !== null) return addressSpace
-  // Of esbuild, which compiles TypeScript for tsx.
+  // The error format of esbuild, which compiles TypeScript for tsx.
   const compiler = /^(.+):(\d+):(\d+): ERROR: (.+)$/m.exec(error.message)
   if (compiler) {
     const [, file = path, line, column, what] = compiler
@@ -35,14 +36,14 @@ function syntaxError(error: Error, message: string, path: string, shown: string)
   return /^The requested module/.test(message) ? `${at}: ${message}` : `${at}: syntax error: ${message}`
 }
 
-/** An import that fails does not say where; asked to check the text alone, Node does. */
+/** Returns `:LINE`, or an empty string. A failed import has no location, but `node --check` prints one. */
 function lineOfSyntaxError(path: string): string {
   const { stderr } = spawnSync(process.execPath, ['--check', '--input-type=module'], { input: readFileSync(path), encoding: 'utf8' })
   const line = /^\[stdin\]:(\d+)$/m.exec(stderr)?.[1]
   return line === undefined ? '' : `:${line}`
 }
 
-/** What a user's file threw where nothing could catch it, after it was loaded or beside its loading. */
+/** Describes an uncaught exception or unhandled rejection that came from a user's file. */
 export function uncaught(error: unknown, path: string, shown: string): string {
   if (!(error instanceof Error)) return `${shown}: uncaught exception: ${String(error)}; correct the file`
   return `${shown}${placeOfThrow(error, path)}: uncaught ${error.name}: ${error.message.split('\n')[0]}`

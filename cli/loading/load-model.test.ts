@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { loadModel } from './load-model.ts'
 
-it('a specification may have its ending in capital letters', async () => {
+it('loads a TLA+ specification with an upper-case extension', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'counterpoint-capitals-'))
   try {
     for (const ending of ['tla', 'cfg'])
@@ -17,7 +17,7 @@ it('a specification may have its ending in capital letters', async () => {
   }
 })
 
-it('PlusCal without its translation is refused', async () => {
+it('rejects PlusCal without its translation', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'counterpoint-pluscal-'))
   try {
     writeFileSync(join(folder, 'Count.tla'), '---- MODULE Count ----\n(* --fair algorithm count { variable x = 0; { x := 1 } } *)\n====\n')

@@ -1,4 +1,4 @@
-/** Finds the model that a command names: one of this package's, or the default export of a user's TypeScript or JavaScript file. */
+/** Resolves a model argument to a bundled model, a TLA+ specification, or the default export of a TypeScript or JavaScript file. */
 import { existsSync, statSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
@@ -15,15 +15,17 @@ import { userFiles } from './user-files.ts'
 
 export interface LoadedModel {
   readonly model: Model
-  /** The absolute path of the user's file; `null` for a model of this package. */
+  /** The absolute path of the user's file, including any `#configuration` suffix; `null` for a bundled model. */
   readonly file: string | null
-  /** All files of the user that the model is made of. */
+  /** The absolute paths of all the model's files, main file first. Empty for a bundled model. */
   readonly parts: readonly string[]
 }
 
 /**
- * Loads a model by its name or by the path of its file.
- * @throws UserError with one line that says what is wrong and where
+ * Loads a model by name or path.
+ * @throws UserError with a one-line message that includes the source location, if there is one
+ * @example
+ * const { model } = await loadModel('Lease.tla#small.cfg', process.cwd())
  */
 export async function loadModel(name: string, cwd: string): Promise<LoadedModel> {
   const [, specification, configuration] = /^(.+\.tla)(?:#(.+))?$/is.exec(name) ?? []
@@ -54,16 +56,16 @@ export async function catalogued(name: string): Promise<LoadedModel> {
   throw new UserError('bad-option', `unknown model "${name}"${choice} (for a file, give its path: ./${name}.ts)`)
 }
 
-/** With what it is called before it: an implementation, a model. */
+/** Prefixes a noun with "a" or "an". */
 function article(noun: string): string {
   return `${/^[aeiou]/.test(noun) ? 'an' : 'a'} ${noun}`
 }
 
-/** What a file's default export has to be. */
+/** The required kind of a default export: a type guard, and names for error messages. */
 export interface ExportKind<T> {
   readonly is: (value: unknown) => value is T
   readonly noun: string
-  /** The function that makes it. */
+  /** The name of the function that creates such a value, such as `defineModel`. */
   readonly made: string
 }
 
@@ -74,8 +76,8 @@ export function looksLikeFile(name: string): boolean {
 }
 
 /**
- * The default export of a user's file, which may import this package whether or not it is installed.
- * @throws UserError with one line that says what is wrong and where
+ * Imports a user's file and returns its default export. The file may import this package even if it is not installed there.
+ * @throws UserError if the file cannot be loaded or exports the wrong kind of value
  */
 export async function loadDefault<T>(shown: string, cwd: string, { is, noun, made }: ExportKind<T>): Promise<T> {
   const path = resolve(cwd, shown)
@@ -100,7 +102,7 @@ export async function loadDefault<T>(shown: string, cwd: string, { is, noun, mad
 async function importModule(path: string, shown: string): Promise<Record<string, unknown>> {
   try {
     const loaded = (await import(pathToFileURL(path).href)) as Record<string, unknown>
-    // A promise that the file has left to fail ends the process now, before there is a verdict.
+    // Wait one turn, so that an unhandled rejection in the file ends the process before any verdict is printed.
     await setImmediate()
     return loaded
   } catch (error) {
@@ -108,7 +110,7 @@ async function importModule(path: string, shown: string): Promise<Record<string,
   }
 }
 
-/** CommonJS compiled from ES modules has its default export one level further down. */
+/** Returns the default export. An ES module that was compiled to CommonJS nests it in `default.default`. */
 function defaultExport(loaded: Readonly<Record<string, unknown>>, is: (value: unknown) => boolean): unknown {
   const exported = loaded['default']
   const inner = typeof exported === 'object' && exported !== null ? (exported as { default?: unknown }).default : undefined

@@ -1,4 +1,4 @@
-/** What a command loads before it begins: that took longer than to check a small model, when it was everything. */
+/** Tests that commands load only the modules they need. Loading all of them takes longer than checking a small model. */
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -12,12 +12,12 @@ interface Coverage {
 }
 
 interface Loaded {
-  /** Of this package. */
+  /** Paths relative to the package root. */
   readonly files: readonly string[]
   readonly packages: readonly string[]
 }
 
-/** What a command has loaded when it ends, as Node writes it down for measurements of coverage. */
+/** Runs a command, and lists the modules that it loaded according to V8's coverage output. */
 function loadedBy(...argv: readonly string[]): Loaded {
   const folder = mkdtempSync(join(tmpdir(), 'counterpoint-loading-'))
   try {
@@ -30,7 +30,7 @@ function loadedBy(...argv: readonly string[]): Loaded {
     const packages = urls.flatMap((url) => /.*\/node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(url)?.[1] ?? [])
     return {
       files: urls.flatMap((url) => (url.startsWith(own) && !url.includes('/node_modules/') ? [url.slice(own.length)] : [])),
-      // What compiles the sources is not for the command.
+      // Ignore the TypeScript loader.
       packages: [...new Set(packages)].filter((name) => !/^(tsx$|@?esbuild)/.test(name)).sort(),
     }
   } finally {
@@ -38,8 +38,8 @@ function loadedBy(...argv: readonly string[]): Loaded {
   }
 }
 
-describe('loaded', () => {
-  it('for the help is no command', () => {
+describe('lazy loading', () => {
+  it('--help loads no command', () => {
     const { files, packages } = loadedBy('--help')
     expect(files).toContain('cli/commands.ts')
     expect(files.filter((file) => /^(checker|models|properties|traces|histories|reports)\//.test(file))).toEqual([
@@ -48,7 +48,7 @@ describe('loaded', () => {
     expect(packages).toEqual(['commander'])
   })
 
-  it('for a check of a model is that model, the checker, and what prints the result', () => {
+  it('check loads only its model, the checker and the trace printer', () => {
     const { files, packages } = loadedBy('check', 'two-phase-commit')
     expect(files).toContain('checker/strategies/bfs.ts')
     const printing = /^traces\/(document|drawing)\//
@@ -63,7 +63,7 @@ describe('loaded', () => {
     expect(packages).toEqual(['commander', 'fastest-levenshtein', 'immer', 'lodash', 'pure-rand', 'ts-pattern'])
   })
 
-  it('for a history of operations is no model, no search of one, and nothing that decides on transactions', () => {
+  it('verify of a register history loads no model, search engine or isolation checker', () => {
     const { files, packages } = loadedBy('verify', 'examples/stale-read.edn')
     expect(files).toContain('histories/verdicts/verify-file.ts')
     const needless =

@@ -1,20 +1,21 @@
 /**
- * Module hooks for a user's model files: `counterpoint` resolves to this very package where the file's own folder has none installed, and a
- * file that imports and exports is an ES module whatever the package.json around it says. They run in the thread of the program where Node
- * can do that, and else in its loader thread.
+ * Module resolution hooks for a user's files. They record every import, resolve `counterpoint` to the running package if it is not
+ * installed beside the file, and treat a file with ES module syntax as an ES module regardless of its package.json.
+ *
+ * They run on the program's thread if Node has `registerHooks`, and otherwise on the loader thread.
  */
 import { readFileSync } from 'node:fs'
 import type { InitializeHook, ResolveFnOutput, ResolveHook, ResolveHookContext } from 'node:module'
 import type { MessagePort } from 'node:worker_threads'
 
 export interface HookData {
-  /** Where this package is, by the names under which it is imported. */
+  /** The URL of each entry point of this package, by import specifier. */
   readonly ownModules: Readonly<Record<string, string>>
-  /** Is told of every import. */
+  /** Receives an `Import` for every resolved import. */
   readonly imports: MessagePort
 }
 
-/** That one module, which Node does not always name, imports another; both by their URLs. */
+/** An edge of the import graph, as URLs. Node does not always provide the importer. */
 export interface Import {
   readonly from: string | undefined
   readonly to: string
@@ -22,7 +23,7 @@ export interface Import {
 
 type Next = (specifier: string, context: ResolveHookContext) => ResolveFnOutput
 
-/** The hook in the thread of the program. */
+/** Returns the synchronous resolve hook, for `registerHooks`. */
 export function resolveWith(ownModules: HookData['ownModules'], told: (made: Import) => void) {
   return (specifier: string, context: ResolveHookContext, next: Next): ResolveFnOutput => {
     try {
@@ -59,13 +60,14 @@ export const resolve: ResolveHook = async (specifier, context, next) => {
   }
 }
 
-/** Where a module of this package is that was not found. */
+/** Returns the URL of this package's entry point for a specifier that failed to resolve. Rethrows `error` for any other specifier. */
 function instead(specifier: string, ownModules: HookData['ownModules'], error: unknown): string {
   const own = ownModules[specifier]
   if (own === undefined) throw error
   return own
 }
 
+/** Reports a resolved import, and forces the ES module format if the file needs it. */
 function seen(resolved: ResolveFnOutput, { parentURL }: ResolveHookContext, told: (made: Import) => void): ResolveFnOutput {
   told({ from: parentURL, to: resolved.url })
   return isModule(resolved.url) ? { ...resolved, format: 'module' } : resolved
@@ -73,7 +75,7 @@ function seen(resolved: ResolveFnOutput, { parentURL }: ResolveHookContext, told
 
 function isModule(url: string): boolean {
   if (/\.ts(\?|$)/.test(url)) return true
-  // Packages say themselves what their files are.
+  // Files in packages keep the format that their package.json declares.
   if (!/^file:.*\.(js|cts)$/.test(url) || url.includes('/node_modules/')) return false
   const text = readFileSync(new URL(url), 'utf8')
   return /^\s*(import\b(?!\s*[(.]|\s+\w+\s*=)|export\b(?!\s*=))/m.test(text) && !/^\s*(module\.)?exports\b/m.test(text)

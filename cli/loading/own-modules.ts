@@ -1,4 +1,4 @@
-/** Lets a user's files be TypeScript, and import this package by name whether or not it is installed beside them. */
+/** Installs the module hooks that let a user's files be TypeScript, and import this package by name even if it is not installed there. */
 import { existsSync, readFileSync } from 'node:fs'
 import Module, { register } from 'node:module'
 import { dirname, isAbsolute, join } from 'node:path'

@@ -8,7 +8,7 @@ import { differences, editionOf } from './source-digests.ts'
 const folder = mkdtempSync(join(tmpdir(), 'counterpoint-edition-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-it('the same files come to the same in other folders, and each that differs is named', () => {
+it('digests do not depend on the folder, and each changed file is reported', () => {
   const files = ['models/lock.ts', 'models/lib/held.ts', 'shared/ids.ts', 'node_modules/dep/a.js', 'node_modules/dep/b.js']
   for (const file of files) {
     mkdirSync(join(folder, 'here', file, '..'), { recursive: true })
@@ -17,7 +17,7 @@ it('the same files come to the same in other folders, and each that differs is n
   cpSync(join(folder, 'here'), join(folder, 'there/deep'), { recursive: true })
   const [here, there] = ['here', 'there/deep'].map((root) => files.map((file) => join(folder, root, file))) as [string[], string[]]
   expect(differences(editionOf(here), editionOf(there))).toEqual([])
-  // Packages may lie beside the model.
+  // Packages may be installed beside the model instead of in a parent folder.
   cpSync(join(folder, 'here/node_modules'), join(folder, 'there/deep/models/node_modules'), { recursive: true })
   const beside = there.map((file) => file.replace('/node_modules', '/models/node_modules'))
   expect(differences(editionOf(here), editionOf(beside))).toEqual([])
@@ -37,7 +37,7 @@ it('the same files come to the same in other folders, and each that differs is n
   expect(differences(editionOf(here.slice(0, 3)), editionOf(swapped))).toEqual(['lib/held.ts', '../shared/ids.ts'])
 })
 
-it('a specification is made of its configuration and of the modules that it names', () => {
+it('the files of a TLA+ specification are its configuration and the modules that it extends or instantiates', () => {
   const texts = {
     'Spec.tla': 'EXTENDS Naturals, (* Other *) Base\nOther == LET I == INSTANCE Inner IN 1',
     'Base.tla': 'LOCAL INSTANCE Deep',

@@ -1,4 +1,4 @@
-/** Digests of a model's files. A checkpoint or a queue worker with other files would answer for another model. */
+/** Digests of a model's files. They ensure that a checkpoint or a queue worker uses the same model as the command. */
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { dirname, relative, sep } from 'node:path'

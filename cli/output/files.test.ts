@@ -42,7 +42,7 @@ describe('a file that a command reads', () => {
     ['verify', 'history.jsonl', '--html', 'same/history.jsonl', 'history'],
     ['verify', 'history.jsonl', '--model', './spec.mjs', '--out', 'spec.mjs', 'specification'],
     ['maelstrom', '--workload', 'echo', '--bin', './node.mjs', '--out', 'node.mjs', 'program'],
-  ])('is not written over: %s %s %s %s', async (...words) => {
+  ])('is not overwritten: %s %s %s %s', async (...words) => {
     const [argv, what] = [words.slice(0, -1), words.at(-1)]
     const before = readdirSync(folder).map((name) => [
       name,
@@ -54,7 +54,7 @@ describe('a file that a command reads', () => {
     for (const [name = '', text] of before) if (text !== '') expect(readFileSync(join(folder, name), 'utf8')).toBe(text)
   })
 
-  it('may be packed by gzip, and begin with a byte-order mark', async () => {
+  it('may be gzipped and start with a byte-order mark', async () => {
     const trace = readFileSync(join(folder, 'trace.json'), 'utf8')
     writeFileSync(join(folder, 'packed'), gzipSync(`\ufeff${trace}`))
     expect(await cli('replay', 'packed')).toMatchObject({ status: 1, stderr: '' })
@@ -64,7 +64,7 @@ describe('a file that a command reads', () => {
 })
 
 describe('two files that a command writes', () => {
-  it('are not the same one, by whatever path', async () => {
+  it('must differ, even through symbolic links', async () => {
     expect((await cli('show', 'trace.json', '--html', 'sub/page', '--itf', 'other/page')).stderr).toBe(
       'error: --itf other/page: --html writes this file, too; choose another file\n',
     )
@@ -72,7 +72,7 @@ describe('two files that a command writes', () => {
 })
 
 describe('a file named -', () => {
-  it('is standard output, which then has nothing else', async () => {
+  it('goes to stdout, and all other output goes to stderr', async () => {
     const { stdout, stderr } = await cli('check', './lock.ts', '--bug', 'no-guard', '--html', '-')
     expect(stdout).toMatch(/^<!doctype html>.*<\/html>\s*$/s)
     expect(stderr).toContain('exclusive is violated')
@@ -82,7 +82,7 @@ describe('a file named -', () => {
     expect(readdirSync(folder)).not.toContain('-')
   })
 
-  it('does not share standard output with the result of --json', async () => {
+  it('is rejected together with --json', async () => {
     expect(await cli('check', './lock.ts', '--json', '--html', '-')).toMatchObject({
       status: 2,
       stdout: '',

@@ -1,4 +1,4 @@
-/** The files that a command reads and writes. `-` is standard input where a file is read, and standard output where one is written. */
+/** Reads, validates and writes the files of a command. `-` means stdin for an input and stdout for an output. */
 import { accessSync, constants, existsSync, realpathSync, statSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve } from 'node:path'
 import { UserError } from '../../core/errors.ts'
@@ -8,20 +8,20 @@ import { writeFileAtomically } from '../../io/whole-file.ts'
 import type { Io } from '../io.ts'
 import { importedFiles } from '../loading/import-graph.ts'
 
-/** The path by which a file that the user named is opened for reading. */
+/** Resolves an input file argument to the path to open. */
 export function inputPath(file: string, cwd: string): string {
   return file === '-' ? '/dev/stdin' : resolve(cwd, file)
 }
 
-/** The path of a file that another one names from where it lies; standard input lies in the current folder. */
+/** Resolves a path that `file` contains against the folder of `file`, or against `cwd` for stdin. The result is relative to `cwd`. */
 export function fileNamedIn(file: string, named: string, cwd: string): string {
   const folder = file === '-' || file === '/dev/stdin' ? '' : dirname(file)
   return relative(cwd, resolve(cwd, folder, named)) || named
 }
 
 /**
- * The text of a file, unpacked if gzip has packed it.
- * @param expected what to give instead of a file that cannot be read
+ * Reads a text file, decompressing it if it is gzipped.
+ * @param expected describes the expected file in error messages, such as "the path of a log"
  */
 export function readText(file: string, cwd: string, expected: string): string {
   const path = inputPath(file, cwd)
@@ -34,15 +34,14 @@ export function readText(file: string, cwd: string, expected: string): string {
   }
 }
 
-/** What a command writes to a file that a flag names. */
+/** An output flag and its value. */
 export type OutputFile = readonly [flag: string, file: string | undefined]
-/** What a command reads, such as `model`, and the file. */
+/** An input file and its role in error messages, such as `model`. */
 export type InputFile = readonly [what: string, file: string | null | undefined]
 
 /**
- * Refuses, before the work rather than after it, files that cannot be written, that the command reads, or that it would write twice. What a
- * file imports is known once that is loaded.
- * Files are compared as the file system knows them, through links and other spellings.
+ * Throws if an output cannot be written, or would overwrite an input, an imported module or another output. Detects aliases through links.
+ * Call it after loading the user's files, so that their imports are recorded, and before any long work.
  */
 export function requireOutputs(writes: readonly OutputFile[], reads: readonly InputFile[], cwd: string): void {
   const taken = new Map<string, string>()
@@ -60,7 +59,7 @@ export function requireOutputs(writes: readonly OutputFile[], reads: readonly In
   }
 }
 
-/** What identifies a file: where it is, and, if it exists, its inode, which its hard links share. */
+/** Returns the keys that identify a file: its real path and, if it exists, its inode, which hard links share. */
 function namesOf(path: string): readonly string[] {
   if (existsSync(path)) {
     const { dev, ino } = statSync(path, { bigint: true })
@@ -79,7 +78,7 @@ function requireWritable(file: string, cwd: string, flag: string): void {
     throw new UserError('bad-file', `${flag} ${file}: folder ${dirname(file)} is not writable; choose another one`)
 }
 
-/** The same for a folder that a command makes where there is none. */
+/** Throws unless `folder` is a writable folder or can be created. */
 export function requireNewFolder(folder: string, cwd: string, flag: string): void {
   const path = resolve(cwd, folder)
   if (isFolder(path)) requireWritableFolder(folder, cwd, flag)
@@ -87,14 +86,14 @@ export function requireNewFolder(folder: string, cwd: string, flag: string): voi
   else requireWritable(folder, cwd, flag)
 }
 
-/** The same for a folder that is to hold several. */
+/** Throws unless `folder` exists and is writable. */
 export function requireWritableFolder(folder: string, cwd: string, flag = '--out'): void {
   const path = resolve(cwd, folder)
   if (!isFolder(path)) throw new UserError('bad-file', `${flag} ${folder}: folder not found; create it first`)
   if (!isWritable(path)) throw new UserError('bad-file', `${flag} ${folder}: folder not writable; choose another one`)
 }
 
-/** For a command that writes a file to standard output: everything else that it prints goes to standard error. */
+/** Returns an `Io` that prints to stderr if one of the outputs is `-`, so that stdout contains only that file. */
 export function besideFiles(io: Io, writes: readonly OutputFile[], json = false): Io {
   const flag = writes.find(([, file]) => file === '-')?.[0]
   if (flag === undefined) return io
@@ -102,7 +101,7 @@ export function besideFiles(io: Io, writes: readonly OutputFile[], json = false)
   return { ...io, stdout: io.stderr, files: io.stdout }
 }
 
-/** Writes a file that a flag names; a reader never sees half of it, and after a failure nothing is left. */
+/** Writes an output file atomically, or to stdout if it is `-`. */
 export function saveText(text: string, file: string, io: Io, flag = '--out'): void {
   try {
     if (file === '-') (io.files ?? io.stdout).write(text)

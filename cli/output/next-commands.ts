@@ -1,12 +1,12 @@
-/** The commands that a report of a trace ends with, and its drawing in a terminal: each works for this very trace. */
+/** The follow-up commands at the end of a trace's HTML report or terminal drawing. Each can be run as printed. */
 import type { NextCommand } from '../../reports/html/document.ts'
 import { type CheckRequest, type CommandOption, commandText, quoted, reproduceCommand } from './reproduce.ts'
 
 interface Checked {
   readonly request: CheckRequest
-  /** Whether there is a trace. */
+  /** Whether the check found a counterexample or witness. */
   readonly isFound: boolean
-  /** Where it was saved. */
+  /** The file to which the trace was saved, if any. */
   readonly saved: string | undefined
   readonly html: string
 }
@@ -25,13 +25,13 @@ export function afterCheck({ request, isFound, saved, html }: Checked): readonly
 }
 
 interface Shown {
-  /** The trace. */
+  /** The path of the trace. */
   readonly file: string
   readonly model: string | undefined
   readonly html: string
-  /** Whether its model still allows it. */
+  /** Whether the model still allows the trace. */
   readonly isAllowed: boolean
-  /** The check that finds it; null: none does. */
+  /** The `check` command that finds the trace; `null` if there is none. */
   readonly check: string | null
 }
 
@@ -46,7 +46,7 @@ export function afterShow({ file, model, html, isAllowed, check }: Shown): reado
 }
 
 interface Replayed extends Omit<Shown, 'isAllowed' | 'check'> {
-  /** On what its steps were taken. */
+  /** The options that select the target. */
   readonly target: readonly CommandOption[]
 }
 
@@ -68,14 +68,14 @@ const labels: Readonly<Record<string, string>> = {
   'Make this report': 'report',
 }
 
-/** One below the other, for a terminal. */
+/** Formats commands for a terminal, one per line with aligned labels. */
 export function commandLines(next: readonly NextCommand[]): string {
   const rows = next.map(({ what, command }) => [`${labels[what] ?? what}:`, command] as const)
   const column = Math.max(...rows.map(([label]) => label.length))
   return rows.map(([label, command]) => `${label.padEnd(column)} ${command}\n`).join('')
 }
 
-/** What went to standard output has no name. */
+/** Returns `file`, or `name` if the file is `-`. */
 function fileOr(file: string, name: string): string {
   return file === '-' ? name : file
 }

@@ -3,7 +3,7 @@ import { progressLine, progressText } from './progress.ts'
 
 const progress = { distinct: 1_234_567, generated: 9_876_543, frontier: 4321, depth: 17, seconds: 2, memoryBytes: 256e6 }
 
-/** A line on an output whose clock is at the given milliseconds at each report. */
+/** Reports progress at each of the given times in milliseconds, and returns the writes. */
 function drawn(isTTY: boolean, columns: number, times: readonly number[]): string[] {
   const written: string[] = []
   let time = 0
@@ -25,13 +25,13 @@ describe('progress', () => {
     expect(drawn(true, 40, [100])[0]).toBe('\r\x1b[2K1,234,567 states (617,284/s), 9,876,54…')
   })
 
-  it('is a plain line every ten seconds elsewhere', () => {
+  it('is a plain line every ten seconds when not on a terminal', () => {
     const written = drawn(false, 80, [100, 5000, 10_000, 15_000, 20_000])
     expect(written).toHaveLength(2)
     for (const line of written) expect(line).toMatch(/^1,234,567 states .*256 MB\n$/)
   })
 
-  it('says how many states there may be in all, and what still grows, where the search can tell', () => {
+  it('includes the estimated state count and a growing slot when they are available', () => {
     const told = { ...progress, expected: { least: 2_345_678, most: 19_876_543 }, growing: ['net.inbox', 'log'] }
     expect(progressText(told, 'bfs')).toBe(
       '1,234,567 of 2,400,000 to 20,000,000 states (617,284/s), still growing: net.inbox, 9,876,543 generated, frontier 4,321, depth 17, 2.00 s, 256 MB',
@@ -41,11 +41,11 @@ describe('progress', () => {
     expect(progressText({ ...progress, expected: null, growing: [] }, 'bfs')).toBe(progressText(progress, 'bfs'))
   })
 
-  it('counts as its speed what the process has found itself', () => {
+  it('excludes resumed states from the rate', () => {
     expect(progressText({ ...progress, earlier: 1_000_000 }, 'bfs')).toMatch(/^1,234,567 states \(117,284\/s\)/)
   })
 
-  it('does not show at all where the search is short', () => {
+  it('is not shown for a short search', () => {
     expect(drawn(true, 80, [20, 60])).toEqual([])
   })
 })

@@ -1,4 +1,4 @@
-/** Progress on standard error: one line redrawn on a terminal, a plain line now and then elsewhere. */
+/** Throttled progress output: one line that is redrawn on a terminal, and otherwise a new line every ten seconds. */
 import type { Progress, Strategy } from '../../checker/index.ts'
 import { counted } from '../../core/text/quantities.ts'
 import { clip } from '../../core/text/text.ts'
@@ -6,21 +6,21 @@ import { clock, type Io, type Output } from '../io.ts'
 import { elapsed, sized } from '../quantities.ts'
 
 export interface ProgressLine {
-  /** Shows where the search is, if it is time to. */
+  /** Shows the statistics of a search, unless the last update was too recent. */
   report(progress: Progress): void
-  /** Shows any other text in its place, if it is time to. */
+  /** Shows any text, with the same throttling. */
   say(text: string): void
-  /** Takes the line away, so that what follows begins on a clean one. */
+  /** Erases the line. Call it before printing anything else. */
   clear(): void
 }
 
 const redrawMs = 100
 const plainMs = 10_000
 
-/** @param now milliseconds of a clock that only rises */
+/** @param now a monotonic clock in milliseconds */
 export function progressLine(output: Output, strategy: Strategy, now: () => number): ProgressLine {
   const every = output.isTTY ? redrawMs : plainMs
-  // A short search shows no progress at all.
+  // Start with a full interval, so that a short search prints no progress.
   let last = now()
   let drawn = false
   const say = (text: string): void => {
@@ -44,7 +44,7 @@ export function silentProgress(): ProgressLine {
   return { report: () => {}, say: () => {}, clear: () => {} }
 }
 
-/** For a command whose result may be a document: nobody reads progress beside that, unless at a terminal. */
+/** Creates a progress line on stderr. With `--json` it is silent, unless stderr is a terminal. */
 export function progressBeside(json: boolean, io: Io, strategy: Strategy = 'bfs'): ProgressLine {
   return json && !io.stderr.isTTY ? silentProgress() : progressLine(io.stderr, strategy, clock(io))
 }
@@ -58,7 +58,7 @@ export function progressText(progress: Progress, strategy: Strategy): string {
   return `${counted(distinct)}${all} states${rate}${grown}, ${counted(generated)} generated, ${left} ${counted(frontier)}, depth ${depth}, ${elapsed(seconds)}, ${sized(memoryBytes)}`
 }
 
-/** In two digits, as more would promise too much, and never fewer than there are. */
+/** Formats an estimate, rounded up to two significant digits. */
 function rough(states: number): string {
   const unit = 10 ** Math.max(0, Math.floor(Math.log10(states)) - 1)
   return counted(unit * Math.ceil(states / unit))

@@ -1,4 +1,4 @@
-/** The whole report of a check: the summary, the counterexamples, and last the commands to go on with. */
+/** The text report of a check: the summary, the counterexamples, and the follow-up commands. */
 import type { CheckResult, Program } from '../../checker/index.ts'
 import { foundBy } from '../../checker/search/result.ts'
 import { showTrace } from '../../traces/drawing/show.ts'
@@ -10,7 +10,7 @@ import { warningsText } from './warnings.ts'
 
 export interface ReportContext {
   readonly request: CheckRequest
-  /** Files with the counterexamples, or the witness. */
+  /** The files to which the counterexamples or the witness were saved. */
   readonly written: readonly string[]
   readonly minimal: boolean | null
   readonly printing: Printing
@@ -30,7 +30,7 @@ export function reportText(result: CheckResult, instance: Program, { request, wr
     parts.push(`no ${witness === null ? 'counterexample' : 'witness'}, so nothing was written to ${request.out}\n`)
   if (result.warnings.length > 0) parts.push(warningsText(result.warnings, printing))
   const violated = Object.values(properties).filter(({ verdict }) => verdict === 'violated')
-  // A witness, or a single counterexample, has said it under its last step.
+  // The drawing of a witness or a single counterexample already ends with the verdict.
   const isSaid = found.length === 1 && (witness !== null || (violated.length === 1 && limit === null))
   if (!isSaid) parts.push(verdictText(result, printing))
   const next = afterCheck({ request, isFound: found.length > 0, saved: written[0], html: 'report.html' })

@@ -3,21 +3,21 @@ import { describe, expect, it } from 'vitest'
 import { quoted, reproduceCommand } from './reproduce.ts'
 
 describe('the command that reproduces a check', () => {
-  it('says only what differs from the defaults', () => {
+  it('omits options that have their default values', () => {
     expect(reproduceCommand({ model: 'raft' })).toBe('counterpoint check raft')
     expect(reproduceCommand({ model: 'raft', strategy: 'bfs', seed: 4, constants: {}, bugs: [], checkPurity: true })).toBe(
       'counterpoint check raft',
     )
   })
 
-  it('says the seed where there is chance, even the default one', () => {
+  it('includes the seed of a randomized strategy, even the default one', () => {
     expect(reproduceCommand({ model: 'raft', strategy: 'pct' })).toBe('counterpoint check raft --strategy pct --seed 1')
     expect(reproduceCommand({ model: 'raft', strategy: 'random', seed: 9, walks: 50 })).toBe(
       'counterpoint check raft --strategy random --seed 9 --walks 50',
     )
   })
 
-  it('says every option that was given', () => {
+  it('includes every option that was set', () => {
     const command = reproduceCommand({
       model: './my model.ts',
       constants: { nodes: '3', mode: "it's" },
@@ -45,7 +45,7 @@ describe('the command that reproduces a check', () => {
     expect(execFileSync('bash', ['-c', `printf %s ${quoted(argument)}`], { encoding: 'utf8' })).toBe(argument)
   })
 
-  it('quotes what a shell would take apart', () => {
+  it('quotes arguments with shell metacharacters', () => {
     expect(['a', 'a b', '', '$x', 'é', './a/b-c_1.ts', 'a=b'].map(quoted)).toEqual([
       'a',
       "'a b'",

@@ -1,20 +1,23 @@
-/** The complete command that repeats a check. */
+/** Builds shell commands, in particular the one that reproduces a check. */
 import type { CheckOptions } from '../../checker/index.ts'
 import { visible } from '../../core/text/characters.ts'
 
 export interface CheckRequest extends CheckOptions {
-  /** The model as the user named it. */
+  /** The model's name or path, as the user wrote it. */
   readonly model: string
-  /** As given: `30s`, `4g`. */
+  /** This and `memory` keep the user's spelling, such as `30s` and `4g`. */
   readonly time?: string
   readonly memory?: string
   readonly minimize?: boolean
   readonly out?: string
-  /** Judge this table, or all tables where it is `true`. */
+  /** The table to check, or `true` for all tables. */
   readonly table?: string | true
 }
 
-/** @param more options that do not change the result */
+/**
+ * Returns the `counterpoint check` command for a request.
+ * @param more additional options that do not affect the result
+ */
 export function reproduceCommand(request: CheckRequest, more: readonly CommandOption[] = []): string {
   const { strategy = 'bfs', seed = 1, table, minimize } = request
   const randomized = strategy === 'random' || strategy === 'pct'
@@ -43,7 +46,7 @@ export function reproduceCommand(request: CheckRequest, more: readonly CommandOp
   return commandText('check', [request.model], options)
 }
 
-/** Which variant of a model it is, and what is checked of it. */
+/** Returns the `--set`, `--bug` and `--property` options of a check. */
 export function modelOptions({ constants = {}, bugs = [], properties = [] }: CheckOptions): readonly CommandOption[] {
   return [
     ...Object.entries(constants).map(([name, value]) => ['--set', `${name}=${String(value)}`] as const),
@@ -52,10 +55,10 @@ export function modelOptions({ constants = {}, bugs = [], properties = [] }: Che
   ]
 }
 
-/** An option is left out where its value is false or undefined, and stands alone where it is true. */
+/** A flag and its value. `false` and `undefined` omit the flag; `true` prints it without a value. */
 export type CommandOption = readonly [flag: string, value: string | number | boolean | undefined]
 
-/** A complete command, as a POSIX shell reads it back. */
+/** Formats a `counterpoint` command, quoted for a POSIX shell. */
 export function commandText(name: string, args: readonly string[], options: readonly CommandOption[]): string {
   const given = options.flatMap(([flag, value]) =>
     value === undefined || value === false ? [] : value === true ? [flag] : [flag, `${value}`],

@@ -36,7 +36,7 @@ function verdict(changes: Partial<CheckResult>): string {
 }
 
 describe('the summary of a check', () => {
-  it('gives every property a mark, a word, its sentence and its place', () => {
+  it('shows the mark, verdict, description and depth of each property', () => {
     const properties = {
       safe: property('always', 'violated', { depth: 9, message: 'n is 3', part: 'upper bound' }),
       stepwise: property('step', 'holds', { sentence: '' }),
@@ -55,7 +55,7 @@ describe('the summary of a check', () => {
     `)
   })
 
-  it('says of a property of whole executions how its lasso goes, or why it was undecided', () => {
+  it('describes the lasso of a liveness property, or why it is undecided', () => {
     const lasso = (loop: number): PropertyResult['trace'] => ({ ...stepless, loop, steps: Array.from({ length: 3 }, () => go) })
     const properties = {
       stops: property('eventually', 'violated', { depth: 4, message: 'no such state', trace: lasso(3) }),
@@ -78,7 +78,7 @@ describe('the summary of a check', () => {
     )
   })
 
-  it('gives totals where only lassos were found', () => {
+  it('does not call the counts partial when only lassos were found', () => {
     const trace = { ...stepless, loop: 0 }
     const violations = [{ property: 'stops', depth: 1, message: '', part: null, trace }]
     expect(summary({ violations })).not.toContain('partial counts')
@@ -86,7 +86,7 @@ describe('the summary of a check', () => {
     expect(summary({ violations: [{ ...violations[0], trace: path } as never] })).toContain('partial counts')
   })
 
-  it('points out what was never enabled, and what was not enabled so far', () => {
+  it('distinguishes "never enabled" from "not enabled so far"', () => {
     const actions = { send: { taken: 1200, enabled: 30 }, crash: { taken: 0, enabled: 0 } }
     expect(summary({ actions })).toContain('crash       0                  0  never enabled\n')
     expect(summary({ actions, limit: 'states' })).toContain('crash       0                  0  not enabled so far\n')
@@ -98,7 +98,7 @@ describe('the summary of a check', () => {
     )
   })
 
-  it('says that terminal states are not judged where the model does not say where it may stop', () => {
+  it('notes that deadlock was not checked when the model declares no done', () => {
     expect(summary({ terminal: 3 })).toContain('3 terminal states, not checked for deadlock: the model declares no `done`')
     expect(summary({ terminal: 0 })).not.toContain('terminal')
     const specification = { ...instance, tlc: { variables: () => ({}), action: () => null, alias: null } }
@@ -107,7 +107,7 @@ describe('the summary of a check', () => {
     )
   })
 
-  it('counts what lies beyond the boundary, and the walks', () => {
+  it('counts the successors outside the boundary, and the walks', () => {
     expect(summary({ outside: 1 })).toContain('1 successor outside the boundary, not explored')
     expect(summary({ walks: 500, levels: [] })).toMatch(/ distinct states in 500 walks, /)
   })
@@ -124,7 +124,7 @@ describe('the summary of a check', () => {
 })
 
 describe('the verdict', () => {
-  it('says what it rests on', () => {
+  it('states the explored states or the violated properties', () => {
     expect(verdict({})).toBe('✓ holds: every property holds; all 56 reachable states explored\n')
     expect(verdict({ witness: 'commits' })).toBe('✓ holds: commits has a witness; 56 states explored\n')
     expect(verdict({ outside: 3 })).toBe('✓ holds: every property holds; all 56 states within the boundary explored\n')

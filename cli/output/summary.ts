@@ -1,4 +1,4 @@
-/** The result of a check for people: verdicts first, then what was covered, then what it took. */
+/** The text summary of a check: property verdicts, then coverage, then resource use. */
 import { match, P } from 'ts-pattern'
 import { describeBuiltInChecks, isPlaceholder } from '../../checker/coverage.ts'
 import type { CheckResult, Limit, Model, Program, PropertyResult, Trace, Verdict } from '../../checker/index.ts'
@@ -28,7 +28,7 @@ export function titleOf({ name, about }: Pick<Model, 'name' | 'about'>): StyledT
   return [span(name, 'bold'), span(about === '' ? '' : `: ${visible(about)}`)]
 }
 
-/** What is about to be checked, printed before the search begins. */
+/** Formats the model, constants, bugs and strategy, for printing before the search starts. */
 export function headerText({ model, constants, bugs, fairness }: Program, strategy: string, { width, colour }: Printing): string {
   const fields: [string, string][] = [
     [
@@ -47,11 +47,11 @@ export function headerText({ model, constants, bugs, fairness }: Program, strate
 }
 
 /**
- * Verdict per property, counts, coverage and costs.
- * @param violationsMax the violations at which the search stops
+ * Formats the verdict of each property, the counts, the coverage and the resource use.
+ * @param maxViolations the number of violations at which the search stops
  */
 export function summaryText(result: CheckResult, program: Program, { width, colour }: Printing, violationsMax: number = 1): string {
-  // Lassos are found when everything has been seen.
+  // Lassos are found after the exploration is complete, so they do not stop it early.
   const early = foundBy(result).filter(({ trace }) => trace.loop === undefined)
   const stopped = result.limit !== null || early.length >= violationsMax
   const blocks: StyledText[][] = [
@@ -67,7 +67,7 @@ export function summaryText(result: CheckResult, program: Program, { width, colo
   )
 }
 
-/** Why the whole check has its verdict. */
+/** Returns the reason for the overall verdict, as a phrase. */
 export function whyText(result: CheckResult): string {
   const names = Object.entries(result.properties).flatMap(([name, { verdict }]) => (verdict === 'violated' ? [name] : []))
   const held = describeBuiltInChecks(result) ?? (result.unchecked.length === 0 ? 'every property holds' : 'every checked property holds')
@@ -90,7 +90,7 @@ export function whyText(result: CheckResult): string {
   return result.limit === 'interrupted' && result.verdict === 'violated' ? `${why} (interrupted)` : why
 }
 
-/** The verdict of the whole check in a sentence. */
+/** Formats the overall verdict with its reason. */
 export function verdictText(result: CheckResult, { width, colour }: Printing): string {
   const { mark, style } = verdictMarks[result.verdict]
   return printed(wrap([span(`${mark} ${result.verdict}`, ['bold', style]), span(`: ${whyText(result)}`)], { width, indent: 2 }), colour)
@@ -105,7 +105,7 @@ const limitReasons: Readonly<Record<Limit, (result: CheckResult) => string>> = {
   interrupted: () => 'interrupted',
 }
 
-/** @param isEarly whether the search stopped at a violation: what it has not decided then takes a line */
+/** @param stoppedEarly whether the search stopped at a violation; if so, several undecided properties are folded into one line */
 function propertyRows({ properties, unchecked }: CheckResult, width: number, isEarly: boolean): StyledText[] {
   const shown = Object.entries(properties).filter(([name, property]) => !isPlaceholder(name, property))
   const undecided = shown.filter(([, { verdict }]) => verdict === 'inconclusive').length
@@ -176,13 +176,13 @@ function lassoText({ steps, loop = 0 }: Trace): string {
   return loop === steps.length ? `${stem}, then stuttering forever` : `${stem}, then ${round} repeated forever`
 }
 
-/** All of them where they are few, else the first and the last. */
+/** Formats the state count of each depth, eliding the middle of a long list. */
 function levelsText(levels: readonly number[]): string {
   const texts = levels.map(counted)
   return (texts.length <= 60 ? texts : [...texts.slice(0, 40), '...', ...texts.slice(-15)]).join(' ')
 }
 
-/** One row per action; what was never enabled stands out. */
+/** Formats one row per action, and flags actions that were never enabled or never changed the state. */
 function actionRows({ actions, ineffective }: CheckResult, stopped: boolean): StyledText[] {
   const rows = Object.entries(actions).map(([name, { taken, enabled }]) => [name, counted(taken), counted(enabled)] as const)
   const never = stopped ? 'not enabled so far' : 'never enabled'
@@ -201,7 +201,7 @@ function slotRows({ slots }: CheckResult): StyledText[] {
   )
 }
 
-/** First column to the left, the others to the right, and a remark behind. */
+/** Formats a table with the first column left-aligned, the others right-aligned, and an optional remark after each row. */
 function table(head: readonly string[], rows: readonly (readonly string[])[], remark: (row: number) => string): StyledText[] {
   const widths = head.map((title, column) => Math.max(textWidth(title), ...rows.map((row) => textWidth(row[column] ?? ''))))
   const line = (cells: readonly string[]): string =>

@@ -1,4 +1,4 @@
-/** A model's table for people: words under headings, as wide as the terminal; and the same in Markdown. */
+/** Formats the result of a model's table as text that fits the terminal, or as Markdown. */
 import type { TableCell, TableResult } from '../../checker/index.ts'
 import { groupBy } from '../../core/collections.ts'
 import { plural } from '../../core/text/quantities.ts'
@@ -8,7 +8,7 @@ import { elapsed } from '../quantities.ts'
 import { reproduceCommand } from './reproduce.ts'
 import { verdictMarks } from './summary.ts'
 
-/** The table, what its columns ask, and whether each cell says what it should. */
+/** Formats the table, a legend of its columns, and the verdict with any unexpected cells. */
 export function tableText(result: TableResult, modelName: string, { width, colour }: Printing): string {
   const { model, table, about, source, columns, cells, searches, distinct, seconds } = result
   const title = wrap([span(`${model}, ${table}`, 'bold'), span(`: ${visible(about)}`)], { width, indent: 2 })
@@ -47,7 +47,7 @@ function cellAt(cells: Grid['cells'], row: string, column: string): Grid['cells'
   return cells.find((cell) => cell.row === row && cell.column === column)
 }
 
-/** What differs from what is expected stands out, also without colour. */
+/** Returns the text and style of a cell. An unexpected or undecided cell gets a mark, so it stands out without colour too. */
 function wordOf(cell: Grid['cells'][number] | undefined): Word {
   if (cell === undefined) return { text: '-', style: 'dim' }
   if (cell.word === null) return { text: `${verdictMarks.inconclusive.mark} ${cell.verdict}`, style: verdictMarks.inconclusive.style }
@@ -64,7 +64,7 @@ export interface Grid {
   readonly cells: readonly Pick<TableCell, 'row' | 'column' | 'word' | 'expected' | 'verdict'>[]
 }
 
-/** Side by side as many columns as fit, the others below; what is too wide for its column is broken at its spaces. */
+/** Lays out the cells within `width`. Wraps cells at spaces if needed, and continues below with the columns that still do not fit. */
 export function grid({ rows, columns, cells }: Grid, width: number): StyledText[] {
   const headings = rows.map(({ name }) => visible(name))
   const margin = Math.min(Math.max(...headings.map(textWidth)), Math.floor(0.4 * width))
@@ -121,7 +121,7 @@ function verdict({ verdict: found, cells }: TableResult, modelName: string, widt
   return problems.length === 0 ? line : [...problems, [], ...line]
 }
 
-/** With the commands that show how the cell came about. */
+/** Describes a cell that differs from its expectation, with the commands that reproduce it. */
 function difference(cell: TableCell, model: string, width: number): StyledText[] {
   const { word, expected, property, checks } = cell
   return [
@@ -133,7 +133,7 @@ function difference(cell: TableCell, model: string, width: number): StyledText[]
   ]
 }
 
-/** Cells of which nothing is certain, by row, for each reason. */
+/** Lists the undecided cells, grouped by reason and then by row. */
 function doubts(open: readonly TableCell[], width: number): StyledText[] {
   const reason = ({ checks }: TableCell): string => {
     const limits = [...new Set(checks.flatMap(({ limit }) => limit ?? []))]

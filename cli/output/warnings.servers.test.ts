@@ -1,4 +1,4 @@
-/** Warnings of sweeps, whose threads need the build. */
+/** Tests the warnings of sweeps. Their threads need the built CLI. */
 import { tmpdir } from 'node:os'
 import { expect, it } from 'vitest'
 import { start } from '../testing/process.ts'

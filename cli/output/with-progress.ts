@@ -1,4 +1,4 @@
-/** Runs something that takes long, with its progress on standard error, and ends it in order on Ctrl-C. */
+/** Runs a long operation with a progress line on stderr and graceful Ctrl-C handling. */
 
 import { interruptible } from '../interrupt.ts'
 import type { Io } from '../io.ts'
@@ -7,7 +7,7 @@ import { progressLine, silentProgress } from './progress.ts'
 export interface Watching {
   /** Aborted by Ctrl-C. */
   readonly signal: AbortSignal
-  /** Shows how far it is. */
+  /** Updates the progress line. */
   readonly say: (text: string) => void
 }
 

@@ -1,4 +1,4 @@
-/** Runs once before the tests that start the built command line; while they run, nobody may write to dist/. */
+/** The global setup of the tests that run the built CLI. Nothing else may write to dist/ while they run. */
 import { spawnSync } from 'node:child_process'
 import { root } from './process.ts'
 

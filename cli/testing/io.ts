@@ -1,4 +1,4 @@
-/** An `Io` that remembers what was written, and whose Ctrl-C is a function. */
+/** Runs the CLI in the test's process, with captured output, a fake clock and simulated Ctrl-C. */
 import type { Io, Output } from '../io.ts'
 import { run } from '../run.ts'
 
@@ -6,22 +6,22 @@ export interface Ran {
   readonly status: number
   readonly stdout: string
   readonly stderr: string
-  /** Whether the process was to end at once. */
+  /** Whether the command called `exitNow`. */
   readonly exited: boolean
 }
 
 export interface TestIoOptions {
   readonly cwd?: string
   readonly env?: Io['env']
-  /** Whether standard error is a terminal, so many columns wide. */
+  /** If set, stderr is a terminal of this width. */
   readonly terminal?: number
-  /** Whether standard output is a terminal, so many columns wide. */
+  /** If set, stdout is a terminal of this width. */
   readonly outputTerminal?: number
-  /** Presses Ctrl-C as soon as something listens, at these milliseconds. */
+  /** As soon as a handler is installed, simulates one Ctrl-C at each of these clock values in milliseconds. */
   readonly interruptsAt?: readonly number[]
-  /** How much later it is each time that the clock is read, in milliseconds. */
+  /** The milliseconds by which the clock advances on every read. */
   readonly tick?: number
-  /** Is done first, with what was written until something listened; then Ctrl-C. */
+  /** Called with the stdout so far when a handler is installed. Ctrl-C is simulated once its promise settles. */
   readonly beforeInterrupt?: (stdout: string) => Promise<void>
 }
 

@@ -1,4 +1,4 @@
-/** The built command line in a process of its own, for what a test in one process cannot see. */
+/** Runs the built CLI in a child process, for behaviour that in-process tests cannot observe. */
 import { spawn, spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 
@@ -6,17 +6,17 @@ export const root: string = fileURLToPath(new URL('../..', import.meta.url))
 export const binary: string = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url))
 
 export interface Finished {
-  /** `null` where a signal ended the process. */
+  /** `null` if a signal ended the process. */
   readonly status: number | null
   readonly signal: NodeJS.Signals | null
   readonly stdout: string
   readonly stderr: string
 }
 
-/** Whoever takes longer than ten seconds tells how far it is, on lines such as `2 of 3 checks done` and `1,234 states (99/s), ...`. */
+/** Matches progress lines, such as `2 of 3 checks done`. They appear only in slow runs, so they are removed from stderr. */
 const progress = /^[\d,]+ (?:of .*|states .*)\n/gm
 
-/** Starts the binary; `onOutput` sees what it writes, with a way to send it signals. */
+/** Runs the binary to completion. `onOutput` receives each chunk of stdout and stderr, and a function that sends a signal. */
 export function start(
   argv: readonly string[],
   cwd: string,
@@ -36,7 +36,7 @@ export function start(
   })
 }
 
-/** Runs command lines one after the other in one process, as long as none of them ends it: most of a short one is its start. */
+/** Runs several commands sequentially in one child process, to save startup time. None of them may exit the process. */
 export function startInTurn(commandLines: readonly (readonly string[])[], cwd: string): readonly Omit<Finished, 'signal'>[] {
   const run = new URL('../../dist/cli/run.js', import.meta.url).href
   const args = ['--input-type=module', '-e', inTurn, run, JSON.stringify(commandLines)]
@@ -59,7 +59,7 @@ for (const argv of JSON.parse(commandLines)) {
 console.log(JSON.stringify(finished))
 `
 
-/** Runs a command of a shell, with the binary as `$COUNTERPOINT`. */
+/** Runs a bash command, in which `$COUNTERPOINT` starts the binary. */
 export function shell(command: string, cwd: string): Finished {
   const { status, signal, stdout, stderr } = spawnSync('bash', ['-c', command], {
     cwd,

@@ -1,4 +1,4 @@
-/** The text of a user's model file: two clients and a lock. */
+/** The source of a user's model with two clients and a lock. */
 export const lockModel: string = `import { cell, defineModel, ids } from 'counterpoint'
 
 type Holder = number | null
@@ -35,7 +35,7 @@ export default defineModel({
 })
 `
 
-/** The text of a model with a table: two writers of a register, each of which reads first, under one of three locks. */
+/** The source of a model with a table: two workers read and then write a counter, under one of three locking modes. */
 export const tableModel: string = `import { cell, cells, defineModel, ids } from 'counterpoint'
 
 export default defineModel({
