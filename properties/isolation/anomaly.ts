@@ -1,74 +1,76 @@
 /**
- * What can be wrong with a history of transactions (Adya 1999; Berenson et al., A Critique of ANSI SQL Isolation Levels, SIGMOD 1995;
- * Kingsbury and Alvaro, Elle, VLDB 2020), with its proof.
+ * The anomalies of transactional histories and their witnesses (Adya 1999; Berenson et al., A Critique of ANSI SQL Isolation Levels, SIGMOD
+ * 1995; Kingsbury and Alvaro, Elle, VLDB 2020).
  */
 import type { EdgeKind } from './edge.ts'
 
 /**
- * Cycles of dependencies; each also with session order (-session) and with real-time order (-realtime) among its edges. All are of items:
- * a predicate's read of what is not there yet is a read of each key before its first write, so that Adya's G2 is a G2-item here.
+ * Classes of dependency cycles. All dependencies are item dependencies: a predicate read that misses a row is modelled as a read of that
+ * key's initial version, so Adya's G2 is reported as G2-item.
  */
 export type CycleName = 'G0' | 'G1c' | 'G-single' | 'G-nonadjacent' | 'G2-item'
 
 /**
- * Cycles of a form that people know by name. With -session and -realtime what one transaction does in it is spread over several, each
- * of which comes after the one before it in that order: a session reads part of what a transaction wrote, and later misses the rest.
+ * Cycle shapes with well-known names. In the -session and -realtime variants, one transaction's role is played by a sequence of
+ * transactions in that order. For example, a session reads one of a transaction's writes and later misses another.
  */
 export type PatternName =
-  /** Part of what a transaction wrote was seen, and part not. */
+  /** A reader observed some of a transaction's writes and missed others. */
   | 'fractured-read'
-  /** Two reads that saw two writes in opposite orders. */
+  /** Two readers observed two writes in opposite orders. */
   | 'long-fork'
-  /** Two transactions each overwrite what the other read: a G2-item of two. */
+  /** Two transactions each overwrite a version that the other read: a G2-item cycle of length two. */
   | 'write-skew'
 
+/** The suffix of a cycle that contains real-time edges or, failing those, session edges. */
 export type CycleVariant = '' | '-session' | '-realtime'
 
 /**
- * Cycles have variants, since the order of sessions and real time can be what closes them. All else is wrong in whatever order
- * transactions are, and has none.
+ * Only cycles have variants, because session or real-time edges may be needed to close them. The other anomalies do not depend on the order
+ * of transactions.
  */
 export type AnomalyName =
   | `${CycleName | PatternName}${CycleVariant}`
-  /** A read of what an aborted transaction wrote. */
+  /** Aborted read: a read of a version written by an aborted transaction. */
   | 'G1a'
-  /** A read of what its writer then overwrote itself. */
+  /** Intermediate read: a read of a version that its writer later overwrote. */
   | 'G1b'
   /** A transaction does not see its own writes. */
   | 'internal'
-  /** A transaction reads what it writes only later. */
+  /** A transaction reads a version that it writes later. */
   | 'future-read'
-  /** A read of what nothing wrote. */
+  /** A read of a value that no transaction wrote. */
   | 'thin-air-read'
   /** A committed write on top of an aborted one. */
   | 'dirty-update'
-  /** An element that is in a list more often than it was appended. */
+  /** A list contains an element more often than it was appended. */
   | 'duplicate-elements'
-  /** Two reads of a list of which neither begins the other. */
+  /** Two reads of a list, neither of which is a prefix of the other. */
   | 'incompatible-order'
-  /** Versions of a key that each precede the other. */
+  /** The version order of a key has a cycle. */
   | 'cyclic-versions'
   /** Two transactions that read the same version and both overwrite it. */
   | 'lost-update'
   /** A transaction that reads two versions of a key. */
   | 'non-repeatable-read'
 
-/** One edge of a cycle: from this transaction to that of the next, the last one's to the first's. */
+/** One edge of a cycle, from `transaction` to the transaction of the next step. The last step leads back to the first. */
 export interface CycleStep {
   readonly transaction: number
   readonly kind: EdgeKind
-  /** The key that proves a ww, wr or rw edge; -1 else. */
+  /** The key of a ww, wr or rw edge; otherwise -1. */
   readonly key: number
 }
 
+/** One occurrence of an anomaly. Transactions, steps and keys are indices into the `TransactionTable`. */
 export interface Anomaly {
   readonly name: AnomalyName
-  /** Those that prove it, in the order in which the proof names them. */
+  /** The transactions involved, in the order in which the explanation names them. */
   readonly transactions: readonly number[]
-  /** Of cycles. */
+  /** The dependency cycle, if the anomaly is one. */
   readonly cycle?: readonly CycleStep[]
-  /** The steps (of the table) that prove one that is no cycle. */
+  /** The steps that witness a non-cycle anomaly. `Inference.anomalies` documents their order. */
   readonly steps?: readonly number[]
-  /** The key that it is about; -1: several or none. */
+  /** The key involved, or -1 if there are several or none. */
   readonly key: number
 }

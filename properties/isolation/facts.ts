@@ -1,42 +1,48 @@
 /**
- * What a history shows beyond doubt, in one form for lists and for registers: which transactions took effect, who wrote each key,
- * whose write each read saw, and as much of the order of the writes of a key as the reads tell. The levels are judged on this alone.
+ * The facts that can be inferred from a history with certainty, in one representation for lists and registers: the transactions that took
+ * effect, the writers of each key, the write-read relation, and the known part of each version order. The level checkers work from these
+ * facts.
  *
- * A slot is a pair of a key and a transaction that took effect and wrote it: the last value that it wrote there. The slots of a key are
- * together. Transactions keep the numbers of the table; those that did not take effect have no slots and no reads.
+ * A slot is a (key, transaction) pair that stands for the transaction's final write to the key: an installed version, in Adya's terms. The
+ * slots of a key are contiguous. Transactions keep their indices from the table, and those that did not take effect have no slots or reads.
  */
 import type { Edge } from './edge.ts'
 import type { TransactionTable } from './table/transaction-table.ts'
 
-/** A read of what was there before the history. */
+/** The slot of a read that observed the key's initial version. */
 export const initialSlot = -1
 
 export interface Facts {
   readonly table: TransactionTable
-  /** Of each transaction: 1 if it took effect: it committed, or its outcome is unknown and another has seen it. */
+  /**
+   * Per transaction: 1 if it took effect, meaning that it committed, or is indeterminate and was observed by a transaction that took
+   * effect.
+   */
   readonly happened: Uint8Array
 
-  /** How many slots. */
+  /** The number of slots. */
   readonly slots: number
-  /** Bounds of the slots of each key: those from `slotsFrom[key]` to before `slotsFrom[key + 1]`. */
+  /** The slots of a key are the range [`slotsFrom[key]`, `slotsFrom[key + 1]`). */
   readonly slotsFrom: Int32Array
-  /** The transaction of each slot. */
+  /** Per slot: the writing transaction. */
   readonly writer: Int32Array
   /**
-   * The place of each slot in the order of its key's writes, from 0; -1 where that is not known. Those with a place are in order of it,
-   * before all those without: what has no place comes after what has one, and in any order.
+   * Per slot: its 0-based position in the key's version order, or -1 if unknown. A key's ordered slots come first, sorted by position. In
+   * the version order, unordered slots follow all ordered ones, and their relative order is unknown.
    */
   readonly place: Int32Array
 
-  /** Bounds of the reads of each transaction. Only external reads: not of what the transaction itself wrote before. */
+  /**
+   * The reads of transaction t are the range [`readsFrom[t]`, `readsFrom[t + 1]`). Only external reads count, not those of its own writes.
+   */
   readonly readsFrom: Int32Array
-  /** Of each read, in program order: the slot that it saw, or `initialSlot`. A read whose result is not known is not among them. */
+  /** Per read, in program order: the slot observed, or `initialSlot`. Reads with unknown results are omitted. */
   readonly readSlot: Int32Array
   readonly readKey: Int32Array
 
   /**
-   * Dependencies that slots cannot show: of writes of lists that others' writes separate (both ways, a dirty write), of reads of
-   * intermediate versions, and orders of versions that an option assumes, with what was read of these.
+   * Dependencies that slots cannot express: ww edges in both directions between interleaved appends (dirty writes), edges from reads of
+   * intermediate versions, and the ww and rw edges implied by the `versions` option.
    */
   readonly extra: readonly Edge[]
 }

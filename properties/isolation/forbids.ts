@@ -1,4 +1,4 @@
-/** Which levels an anomaly rules out, by the conditions in level.ts: what is told of the anomaly alone, without the rest of the history. */
+/** Determines which levels an anomaly violates, from the anomaly alone. level.ts defines the levels. */
 import type { Anomaly, AnomalyName, CycleStep } from './anomaly.ts'
 import { rt, rw, so, wr, ww } from './edge.ts'
 import { type LevelBase, type LevelMeaning, levelBases } from './level.ts'
@@ -15,7 +15,7 @@ const noLostUpdates: readonly LevelBase[] = [
   'serializable',
 ]
 
-/** Of anomalies that are no cycles: the levels that have none of them, in all variants. */
+/** For each non-cycle anomaly, the base levels that forbid it, in all their variants. */
 const ruledOut: Readonly<Partial<Record<AnomalyName, readonly LevelBase[]>>> = {
   'duplicate-elements': fromReadUncommitted,
   'cyclic-versions': fromReadUncommitted,
@@ -30,13 +30,16 @@ const ruledOut: Readonly<Partial<Record<AnomalyName, readonly LevelBase[]>>> = {
   'lost-update': noLostUpdates,
 }
 
-/** @param isReadOnly whether a transaction writes nothing */
+/**
+ * Returns whether a level forbids an anomaly.
+ * @param isReadOnly returns whether a transaction has no writes
+ */
 export function forbids(level: LevelMeaning, anomaly: Anomaly, isReadOnly: (transaction: number) => boolean): boolean {
   if (anomaly.cycle) return forbidsCycle(level, anomaly.cycle, isReadOnly)
   return ruledOut[anomaly.name]?.includes(level.base) ?? false
 }
 
-/** Whether the level has no cycle of these kinds of edges; false also where that depends on more than kinds. */
+/** Returns whether a level forbids a cycle. Returns false if the edge kinds and read-only flags are not enough to decide. */
 export function forbidsCycle(
   { base, order }: LevelMeaning,
   cycle: readonly CycleStep[],
@@ -57,7 +60,7 @@ export function forbidsCycle(
     case 'monotonic-atomic-view':
       return antiDependencies === 0
     case 'read-atomic':
-      // Session order is transitive, and so is real time, but not the two together.
+      // Session order and real-time order are each transitive, but their union is not.
       return (
         antiDependencies === 0 ||
         (antiDependencies === 1 &&
@@ -73,7 +76,7 @@ export function forbidsCycle(
     case 'snapshot-isolation':
       return kinds.every((kind, i) => kind !== rw || before(i) !== rw)
     case 'update-serializable':
-      // Without anti-dependencies it is not read committed either, whoever is in it.
+      // A cycle without rw edges violates read committed, however many read-only transactions it has.
       return antiDependencies === 0 || cycle.filter(({ transaction }) => isReadOnly(transaction)).length <= 1
     case 'repeatable-read':
     case 'serializable':

@@ -1,14 +1,13 @@
 /**
- * The isolation levels with their variants: what they are called, what each says, and which imply which. An implication is of
- * histories: every one at the first level is at the second, by the conditions in level.ts and with the same order of the writes
- * of each key.
+ * The names, descriptions and implications of the isolation levels. Level A implies B if every history that satisfies A also satisfies B
+ * with the same version order, by the definitions in level.ts.
  */
 import { memoize } from '../../core/collections.ts'
 import { type IsolationLevel, type LevelBase, type LevelMeaning, type LevelOrder, levelBases } from './level.ts'
 
 /**
- * All variants of all levels, once each, the weakest first: what a level implies comes before it; of those that are the same,
- * the variants of repeatable read come before those of serializable.
+ * Every variant of every level, with implied levels before those that imply them. The variants of repeatable read precede their equivalent
+ * variants of serializable.
  */
 export const isolationLevels: readonly IsolationLevel[] = levelBases.flatMap((base) =>
   (['none', 'session', 'real-time'] as const).flatMap((order) => levelNamed(base, order) ?? []),
@@ -23,13 +22,14 @@ const meanings: ReadonlyMap<IsolationLevel, LevelMeaning> = new Map(
   ),
 )
 
+/** Splits a level into its base level and the client order that it adds. */
 export function meaningOf(level: IsolationLevel): LevelMeaning {
   return meanings.get(level) as LevelMeaning
 }
 
 /**
- * The variant of a level; `null` where it has no name because it is the same as another: item cut isolation looks at single
- * transactions, whose order is nothing to it, and causal has session order already.
+ * Returns the name of a level's variant, or null if it coincides with another variant. Item cut isolation concerns single transactions and
+ * has no variants, and causal consistency already includes session order.
  */
 export function levelNamed(base: LevelBase, order: LevelOrder): IsolationLevel | null {
   if (order === 'none') return base
@@ -38,7 +38,7 @@ export function levelNamed(base: LevelBase, order: LevelOrder): IsolationLevel |
   return base === 'serializable' ? 'strict-serializable' : `strong-${base}`
 }
 
-/** What a level guarantees, in one line. */
+/** Returns a one-line description of a level's guarantee, with its source. */
 export function describeIsolationLevel(level: IsolationLevel): string {
   const { base, order } = meaningOf(level)
   const { promise, source } = about[base]
@@ -46,8 +46,11 @@ export function describeIsolationLevel(level: IsolationLevel): string {
 }
 
 /**
- * The level of a name: its own, or one that people also use (`PL-3`, `SI`, `strong-session-SI`, `snapshot`), in any case and with
- * spaces or underscores for hyphens; `null` for others.
+ * Parses a level's name or a common alias (`PL-3`, `SI`, `strong-session-SI`, `snapshot`), or returns null. Ignores case, and accepts
+ * spaces or underscores for hyphens.
+ *
+ * @example
+ * isolationLevelOf('strong session SI') // 'strong-session-snapshot-isolation'
  */
 export function isolationLevelOf(name: string): IsolationLevel | null {
   const plain = name
@@ -65,57 +68,63 @@ export function isolationLevelOf(name: string): IsolationLevel | null {
   return null
 }
 
-/** Whether every history at the first level is at the second. */
+/**
+ * Returns whether every history that satisfies `stronger` also satisfies `weaker`.
+ *
+ * @example
+ * implies('serializable', 'snapshot-isolation') // true
+ */
 export function implies(stronger: IsolationLevel, weaker: IsolationLevel): boolean {
   return meanings.has(stronger) && implied(stronger).has(weaker)
 }
 
-/** Of levels that hold, those that imply the others: of two that are the same, the one that comes later in `isolationLevels`. */
+/** Returns the maximal levels under implication. Among equivalent levels, keeps the last in `isolationLevels`. */
 export function strongest(levels: readonly IsolationLevel[]): IsolationLevel[] {
   const ordered = isolationLevels.filter((level) => levels.includes(level))
   return ordered.filter((level, i) => !ordered.some((other, j) => implies(other, level) && (j > i || !implies(level, other))))
 }
 
-/** Of levels that are violated, those that the others imply: of two that are the same, the one that comes first. */
+/** Returns the minimal levels under implication. Among equivalent levels, keeps the first in `isolationLevels`. */
 export function weakest(levels: readonly IsolationLevel[]): IsolationLevel[] {
   const ordered = isolationLevels.filter((level) => levels.includes(level))
   return ordered.filter((level, i) => !ordered.some((other, j) => implies(level, other) && (j < i || !implies(other, level))))
 }
 
 /**
- * With the same added order O, and why. A cycle of relations that the weaker forbids is always found to be one that the stronger
- * forbids; where a level asks for read committed or internal consistency, so does whatever implies it.
+ * Implications [stronger, weaker] that hold between variants with the same order O, in the notation of level.ts. Each comment shows why a
+ * cycle that the weaker level forbids is also forbidden by the stronger. If the weaker level requires read committed or internal
+ * consistency, so does the stronger.
  */
 const ofOneOrder: readonly (readonly [LevelBase, LevelBase])[] = [
-  // D leaves out nothing of WW ∪ O, and G1 includes what read uncommitted rules out besides.
+  // D contains WW ∪ O, and read committed also forbids the non-cycle anomalies that read uncommitted forbids.
   ['read-committed', 'read-uncommitted'],
   // By definition.
   ['monotonic-atomic-view', 'read-committed'],
-  // T saw S, and reads what S overwrote: S WR T RW S.
+  // If T reads from S and then reads a version that S overwrote, then S WR T RW S.
   ['read-atomic', 'monotonic-atomic-view'],
-  // (WR ∪ O) ; RW is one step of what must be acyclic; so is every part of D.
+  // Both (WR ∪ O) ; RW and D are contained in the relation that must be acyclic.
   ['prefix', 'read-atomic'],
   // (WR ∪ O) ; RW is within D+ ; RW, and D+ must be irreflexive.
   ['parallel-snapshot-isolation', 'read-atomic'],
-  // S (WR ∪ O) T RW S: S writes, so S and T are writers with at most one that is none.
+  // In S (WR ∪ O) T RW S, S writes, so at most one of the two is read-only.
   ['update-serializable', 'read-atomic'],
   // (WR ∪ O) ; RW? and WW are within D ; RW?.
   ['snapshot-isolation', 'prefix'],
   // A cycle of D+ ; RW? is one of D ; RW?.
   ['snapshot-isolation', 'parallel-snapshot-isolation'],
-  // Cycles of D ; RW? and of some of the transactions are cycles of D ∪ RW.
+  // A cycle of D ; RW?, or one among a subset of the transactions, is a cycle of D ∪ RW.
   ['serializable', 'snapshot-isolation'],
   ['serializable', 'update-serializable'],
-  // Of histories without predicates they are the same.
+  // The two are equivalent for histories without predicate reads.
   ['serializable', 'repeatable-read'],
   ['repeatable-read', 'serializable'],
 ]
 
-/** What of other orders, or of none, a level implies. */
+/** Implications [stronger, weaker] that hold only for specific variants. */
 const ofOtherOrders: readonly (readonly [IsolationLevel, IsolationLevel])[] = [
-  // T reads versions of x by V and W, and V ≪ W: W WR T RW W.
+  // If T reads x from both V and W, with V ≪ W, then W WR T RW W.
   ['read-atomic', 'item-cut-isolation'],
-  // H is a path of WR ∪ O where O has session order: H ; RW is some steps of WR ∪ O and one of (WR ∪ O) ; RW.
+  // If O includes session order, H ; RW is a path of WR ∪ O followed by one step of (WR ∪ O) ; RW.
   ['strong-session-prefix', 'causal'],
   ['strong-prefix', 'strong-causal'],
   // H and H ∪ WW are within D+.
@@ -124,21 +133,21 @@ const ofOtherOrders: readonly (readonly [IsolationLevel, IsolationLevel])[] = [
   // WR ∪ O is within H, and D within H ∪ WW. Nothing without session order implies causal.
   ['causal', 'strong-session-read-atomic'],
   ['strong-causal', 'strong-read-atomic'],
-  // Where O is nothing, what a step of D leaves has written: only the last transaction of D+ ; RW may be one that writes nothing.
-  // In session order it may be several, each of which saw less than the one before it: W WR R, R O R', R' RW W.
+  // If O is empty, every D edge leaves a writer, so only the last transaction in a cycle of D+ ; RW? can be read-only. With session order,
+  // several can be: W WR R, R O R', R' RW W.
   ['update-serializable', 'parallel-snapshot-isolation'],
 ]
 
 const implied = memoize((level: IsolationLevel): ReadonlySet<IsolationLevel> => {
   const found = new Set([level])
-  // A set also goes through what is added to it on the way.
+  // Set iteration also visits elements added during the loop.
   for (const each of found) for (const next of directlyImplied(each)) found.add(next)
   return found
 })
 
 function directlyImplied(level: IsolationLevel): IsolationLevel[] {
   const { base, order } = meaningOf(level)
-  // More order, more to be acyclic: real time has session order, and that all there is without.
+  // A variant implies those with less order: real-time implies session, and both imply the plain level.
   const lessOrder: readonly LevelOrder[] = order === 'real-time' ? ['session', 'none'] : ['none']
   return [
     ...lessOrder.flatMap((less) => levelNamed(base, less) ?? []),
@@ -186,7 +195,7 @@ const about: Readonly<Record<LevelBase, { readonly promise: string; readonly sou
   serializable: { promise: 'the result is that of some serial order of the transactions', source: 'Adya 1999, PL-3' },
 }
 
-/** Longest first: each begins with the next. */
+/** Variant prefixes. A prefix must be listed before any shorter one that it starts with. */
 const prefixes: readonly (readonly [string, LevelOrder])[] = [
   ['strong-session-', 'session'],
   ['strong-strict-', 'real-time'],
@@ -196,7 +205,7 @@ const prefixes: readonly (readonly [string, LevelOrder])[] = [
   ['', 'none'],
 ]
 
-/** Other names of levels; those of plain levels also serve behind `strong-`, `strict-`, `strong-session-` and `session-`. */
+/** Aliases of levels. An alias of a base level may also follow any of the `prefixes`. */
 const aliases: ReadonlyMap<string, IsolationLevel> = new Map([
   ['pl-1', 'read-uncommitted'],
   ['ru', 'read-uncommitted'],
@@ -218,7 +227,7 @@ const aliases: ReadonlyMap<string, IsolationLevel> = new Map([
   ['psi', 'parallel-snapshot-isolation'],
   ['parallel-si', 'parallel-snapshot-isolation'],
   ['parallel-snapshot', 'parallel-snapshot-isolation'],
-  // Adya, section 4.1: no G1, no G-single. That is irreflexive(D+ ; RW?).
+  // Adya, section 4.1: no G1 and no G-single, which is irreflexive(D+ ; RW?).
   ['pl-2+', 'parallel-snapshot-isolation'],
   ['consistent-view', 'parallel-snapshot-isolation'],
   ['si', 'snapshot-isolation'],
@@ -226,7 +235,7 @@ const aliases: ReadonlyMap<string, IsolationLevel> = new Map([
   ['snapshot', 'snapshot-isolation'],
   ['gsi', 'snapshot-isolation'],
   ['generalized-snapshot-isolation', 'snapshot-isolation'],
-  // Elnikety et al., SRDS 2005: snapshots have what the client committed before.
+  // Elnikety et al., SRDS 2005: a snapshot includes the client's earlier commits.
   ['pcsi', 'strong-session-snapshot-isolation'],
   ['pl-3u', 'update-serializable'],
   ['update-serializability', 'update-serializable'],

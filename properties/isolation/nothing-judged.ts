@@ -1,7 +1,7 @@
 import type { InferOptions } from './inference/inference.ts'
 import { committed, readStep, type TransactionTable, unknownVersion } from './table/transaction-table.ts'
 
-/** Why no verdict of a history says anything; `null` where a transaction committed of which not all steps are left aside. */
+/** Returns the reason why any verdict would be vacuous, or null if some committed transaction has a step that can be checked. */
 export function nothingJudged(table: TransactionTable, { neverWritten }: InferOptions): string | null {
   const { count, status, stepsFrom, kind, version, versions } = table
   let why = 'no transaction committed'

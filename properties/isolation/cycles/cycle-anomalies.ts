@@ -1,19 +1,20 @@
 /**
- * The cycles among the dependencies of a history, by class (cycles-class.ts) and by the names that some of them have. Almost all histories
- * have none, which one pass for strong components tells; all else looks only at the components that have cycles.
+ * Finds dependency cycles by class (cycles-class.ts) and by named pattern. Most histories are acyclic, which one pass for strongly
+ * connected components establishes. All further work is restricted to the components that contain cycles.
  *
- * What is found is a simple cycle of its class in any case. G0, G1c and G-single are found exactly if there is one. So is every other class,
- * and every variant of a class, unless a stronger class, or the same or a stronger class with less of session and real-time order, is there
- * too: then the level that it would violate is violated anyway, and a bounded search looks for it. That one finds all there is in small
- * histories, but not always in large ones, since to tell whether a graph has a simple cycle through two given nodes is NP-complete
- * (Fortune, Hopcroft and Wyllie, The directed subgraph homeomorphism problem, TCS 10, 1980).
+ * Soundness: every reported cycle is a simple cycle of its class.
  *
- * A variant is told of beside the class without it: it may have another cause, and is sometimes shorter.
+ * Completeness: G0, G1c and G-single are always found if present. So is every other class and variant, unless the history also has a
+ * stronger class, or an equal or stronger class that needs less session or real-time order. In that case the affected levels are violated
+ * anyway, and the search is bounded. It is complete on small histories but may miss cycles in large ones, since finding a simple cycle
+ * through two given nodes is NP-complete (Fortune, Hopcroft and Wyllie, The directed subgraph homeomorphism problem, TCS 10, 1980).
  *
- * The dependencies are those that every order of the writes has which agrees with what was read, each to the next write that is known: a
- * cycle by a later write is told of as one by way of the next, which can be of a stronger class. What is certain by cases only, a
- * cycle in one order and another in the other, has no name here: it is found when a level is decided. A long fork is of two keys, in each
- * of which one reader saw the write that the other one missed.
+ * A variant is reported even if its plain class is present, because it may have a different cause or be shorter.
+ *
+ * The graph has only the dependencies common to every version order consistent with the reads, each leading to the next known write. A
+ * cycle through a later write is therefore reported through the next write, which may put it in a stronger class. Violations that need a
+ * case split on the version order have no anomaly name; the level checkers find them. A long fork involves exactly two keys, and on each,
+ * one reader observed the write that the other missed.
  */
 import { Budget } from '../../../core/budget.ts'
 import type { Anomaly, AnomalyName, CycleStep, CycleVariant, PatternName } from '../anomaly.ts'
@@ -29,15 +30,15 @@ import { type StartEdges, startEdges } from './cycles-starts.ts'
 import { dependencyGraph, startCommitGraph } from './dependency-graph.ts'
 
 export interface CycleOptions {
-  /** What orders transactions besides what they read and wrote. */
+  /** The client order whose edges are added to the data dependencies. */
   readonly order: LevelOrder
-  /** How many cycles of each name there may be at most; by default 3. */
+  /** The maximum number of cycles reported per anomaly name. Defaults to 3. */
   readonly cyclesMax?: number
-  /** Where it is used up, some that there are may not be found. */
+  /** If the budget runs out, cycles may be missed. */
   readonly budget?: Budget
 }
 
-/** Those without session and real-time order first, the strongest class first, and of each name the shortest cycle first. */
+/** Returns the cycle anomalies of a history, ordered by variant (plain first), then class (strongest first), then length. */
 export function cycleAnomalies(facts: Facts, options: CycleOptions): readonly Anomaly[] {
   const part = cyclicPart(dependencyGraph(facts, options.order))
   if (part === null) return []
@@ -48,11 +49,12 @@ export function cycleAnomalies(facts: Facts, options: CycleOptions): readonly An
   return found
 }
 
-/** How many edges the searches for one name look at, once they have tried each component. */
+/** The number of edges that the searches for one anomaly name may examine. Class searches try one edge per component regardless. */
 const effortMax = 1_000_000
-/** How many searches there are for one name, where each would find a cycle. */
+/** The maximum number of G-single searches per variant. */
 const searchesMax = 256
 
+/** Searches the cyclic subgraph for each class and pattern of cycle. */
 class CycleFinder {
   readonly #part: CyclicPart
   readonly #search: CycleSearch
@@ -67,8 +69,9 @@ class CycleFinder {
   }
 
   /**
-   * @param order kinds of edges besides ww, wr and rw
-   * @param required those of which each cycle must have an edge
+   * Returns the cycles of one variant.
+   * @param order a mask of the edge kinds allowed in addition to ww, wr and rw
+   * @param required edge kinds that every cycle must contain
    */
   find(variant: CycleVariant, order: number, required: readonly number[]): Anomaly[] {
     const { graph } = this.#part
@@ -119,7 +122,7 @@ class CycleFinder {
     return found.anomalies
   }
 
-  /** Closed walks without adjacent anti-dependencies are in the components of the graph of starts and commits. */
+  /** Finds G-nonadjacent cycles. A closed walk without adjacent rw edges lies within one component of the start/commit graph. */
   #nonadjacent(name: AnomalyName, closed: Int32Array, kinds: number, required: readonly number[]): Anomaly[] {
     const { graph, transactions } = this.#part
     const { component, count } = strongComponents(startCommitGraph(graph, transactions, kinds | rw))
@@ -195,7 +198,7 @@ class CycleFinder {
 
 const patterns: Readonly<Record<PatternName, readonly PatternEdge[]>> = {
   'fractured-read': [{ kind: rw }, { kind: wr, key: 'other', isSpread: true }],
-  // One reader missed the write that the other one saw, and saw the one that this one missed.
+  // Each reader observed the write that the other missed.
   'long-fork': [
     { kind: rw },
     { kind: wr, key: 'first', isSpread: true },
@@ -208,7 +211,7 @@ const patterns: Readonly<Record<PatternName, readonly PatternEdge[]>> = {
   ],
 }
 
-/** The shortest cycles of one name, each once. */
+/** Collects the shortest cycles of one anomaly, ignoring rotations of a cycle already seen. */
 class Found {
   readonly #name: AnomalyName
   readonly #max: number
@@ -224,7 +227,7 @@ class Found {
     this.#shortest = shortestOf(name)
   }
 
-  /** Whether more would not be better. */
+  /** Whether the collector is full of cycles of the minimum possible length, so that searching further cannot improve it. */
   get isEnough(): boolean {
     return this.#cycles.length === this.#max && this.#cycles.every(({ length }) => length === this.#shortest)
   }
@@ -254,7 +257,7 @@ function isPattern(name: AnomalyName): boolean {
   return Object.keys(patterns).some((pattern) => name.startsWith(pattern))
 }
 
-/** How many edges a cycle of that name has at least. Two edges that are not adjacent take four; two of one kind and one of another, three. */
+/** Returns the minimum number of edges in a cycle with this name. For example, two nonadjacent rw edges need four. */
 function shortestOf(name: AnomalyName): number {
   const isVariant = name.endsWith('-session') || name.endsWith('-realtime')
   if (name.startsWith('long-fork')) return isVariant ? 5 : 4
@@ -262,7 +265,7 @@ function shortestOf(name: AnomalyName): number {
   return isVariant && (isPattern(name) || name.startsWith('G2-item')) ? 3 : 2
 }
 
-/** The key of all its dependencies on keys, or -1. */
+/** Returns the key shared by all ww, wr and rw edges of the cycle, or -1 if there is none. */
 function onlyKeyOf(cycle: readonly CycleStep[]): number {
   const keys = new Set(cycle.flatMap(({ key }) => (key === -1 ? [] : [key])))
   const [key = -1] = keys

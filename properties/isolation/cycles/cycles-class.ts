@@ -1,7 +1,8 @@
 /**
- * Classes of cycles. Each cycle of dependencies is of exactly one: by how many anti-dependencies it has and whether two of them
- * come one after another, whether it has a read, and whether it has real-time edges or, failing those, session edges (Adya 1999; Elle, VLDB 2020).
- * A class is also an automaton that reads the kinds of the edges of a cycle, from one that the class cannot do without.
+ * Classifies dependency cycles (Adya 1999; Elle, VLDB 2020). Every cycle has exactly one class, determined by its number of rw edges,
+ * whether two of them are adjacent, whether it has a wr edge, and whether it has real-time or session edges.
+ *
+ * For searching, a class is expressed as a finite automaton over edge kinds, which starts at an edge that every cycle of the class has.
  */
 import type { CycleName, CycleStep, CycleVariant } from '../anomaly.ts'
 import { rt, rw, so, wr, ww } from '../edge.ts'
@@ -9,7 +10,7 @@ import { through } from './cycles-part.ts'
 
 export type CycleClassName = `${CycleName}${CycleVariant}`
 
-/** The class of a cycle: `G-single` of wr rw, `G2-item-realtime` of rw rw rt. */
+/** Returns the class of a cycle: for example, `G-single` for wr rw and `G2-item-realtime` for rw rw rt. */
 export function classOfCycle(cycle: readonly CycleStep[]): CycleClassName {
   let kinds = 0
   let antiDependencies = 0
@@ -26,41 +27,42 @@ export function classOfCycle(cycle: readonly CycleStep[]): CycleClassName {
   return `${adjacent ? 'G2-item' : 'G-nonadjacent'}${variant}`
 }
 
-/** That of the first edge, another one than that, or that of the edge before. */
+/** Constrains an edge's key: unconstrained, equal to the first edge's, different from the first edge's, or equal to the previous edge's. */
 export type KeyRule = 'any' | 'first' | 'other' | 'previous'
 
+/** A deterministic automaton that accepts the edge sequences of one cycle class or pattern. */
 export interface CycleAutomaton {
-  /** The kinds of the edge that it reads first. */
+  /** A mask of the kinds that the first edge may have. */
   readonly first: number
-  /** The state after that. */
+  /** Returns the state after a first edge of this kind. */
   start(kind: number): number
   readonly states: number
-  /** At `transition(state, kind)`: the state after an edge of that kind; -1 if there must be none. */
+  /** The transition table, indexed by `transition(state, kind)`. -1 rejects the edge. */
   readonly next: Int8Array
-  /** Of each state: whether the cycle may close in it. */
+  /** Per state: 1 if the cycle may close in it. */
   readonly accepts: Uint8Array
-  /** Of each state: what the key of the next edge has to be. */
+  /** Per state: the constraint on the next edge's key. */
   readonly keys: readonly KeyRule[]
-  /** No cycle of interest comes back to the target of the first edge. */
+  /** Whether the search must not return to the target of the first edge. */
   readonly avoidsTarget: boolean
-  /** Whether a part of a cycle of interest is none, though it may be of the same class. */
+  /** Whether this is a named pattern. A walk that matches a pattern cannot be shortened to a sub-cycle of the same class. */
   readonly isForm: boolean
 }
 
-/** Where the transition of a state by an edge is in `next`: kinds of edges, `through` included, are less than 64. */
+/** Returns the index of a transition in `CycleAutomaton.next`. Edge kinds, including the `through` flag, are less than 64. */
 export function transition(state: number, kind: number): number {
   return 64 * state + kind
 }
 
 /**
- * How many anti-dependencies there are: none; one, which is read first; at least two, of which the one that is read first and the next one
- * are adjacent, or none are; or at least the one that is read first.
+ * The rw edges that a cycle must have: none; exactly one; at least two, starting with an adjacent pair; at least two, none adjacent; or at
+ * least one (`some`). Except with `none`, the automaton starts at an rw edge.
  */
 export type AntiDependencies = 'none' | 'one' | 'adjacent' | 'nonadjacent' | 'some'
 
 /**
- * The phases of a cycle after the edge that is read first: of each the one after an anti-dependency, and the one after any other edge; -1
- * if there must be none. The cycle may close in the last one.
+ * For each policy, the automaton's phases after the first edge. Each entry gives the next phase after an rw edge and after any other edge,
+ * or -1 to reject. Only the last phase accepts.
  */
 const phasesOf: Readonly<Record<AntiDependencies, readonly (readonly [afterRw: number, afterOther: number])[]>> = {
   none: [[-1, 0]],
@@ -70,7 +72,7 @@ const phasesOf: Readonly<Record<AntiDependencies, readonly (readonly [afterRw: n
     [1, -1],
     [1, 1],
   ],
-  // Directly after the first anti-dependency, and later; then likewise after another one.
+  // The phases are: just after the first rw edge, later, just after another rw edge, and later.
   nonadjacent: [
     [-1, 1],
     [2, 1],
@@ -80,10 +82,10 @@ const phasesOf: Readonly<Record<AntiDependencies, readonly (readonly [afterRw: n
 }
 
 /**
- * A state is a phase with the required kinds that have been read.
- * @param allowed kinds of edges besides rw
- * @param required kinds of which there must be an edge each, at most two kinds
- * @param first kinds of the edge to be read first, where there are no anti-dependencies
+ * Builds the automaton of a cycle class. A state is a phase paired with the set of required kinds seen so far.
+ * @param allowed a mask of the edge kinds allowed in addition to rw
+ * @param required at most two edge kinds, each of which must occur
+ * @param first a mask of the kinds of the first edge, for the `none` policy
  */
 export function cycleAutomaton(policy: AntiDependencies, allowed: number, required: readonly number[], first: number = rw): CycleAutomaton {
   const phases = phasesOf[policy]
@@ -106,29 +108,29 @@ export function cycleAutomaton(policy: AntiDependencies, allowed: number, requir
   return { first, start: readSetOf, states, next, accepts, keys, avoidsTarget: policy === 'adjacent', isForm: false }
 }
 
-/** Only the rest of an edge through helper nodes may follow, which changes nothing. */
+/** Returns a transition table that rejects every edge except those leaving helper nodes, which keep the state unchanged. */
 function noTransitions(states: number): Int8Array {
   const next = new Int8Array(transition(states, 0)).fill(-1)
   for (let state = 0; state < states; state++) for (const kind of [rw, rt]) next[transition(state, through | kind)] = state
   return next
 }
 
-/** One edge of a pattern, and what may stand after it. */
+/** One edge of a named cycle pattern. */
 export interface PatternEdge {
   readonly kind: number
-  /** What its key has to be; of the first edge it may be any. */
+  /** The constraint on the edge's key. Ignored for the first edge. */
   readonly key?: KeyRule
-  /** Whether a transaction stands after it that can be several, one after another in session or real-time order. */
+  /** Whether the edge's target may be a sequence of transactions in session or real-time order. */
   readonly isSpread?: boolean
 }
 
 /**
- * Reads exactly these edges and, where they may be, session or real-time edges between them.
- * @param order kinds of those
- * @param required the one of which there must be an edge; 0: none
+ * Builds an automaton that accepts exactly these edges, with session or real-time edges allowed after those marked `isSpread`.
+ * @param order a mask of the session and real-time kinds allowed
+ * @param required an edge kind that must occur, or 0 for none
  */
 export function patternAutomaton(edges: readonly PatternEdge[], order = 0, required = 0): CycleAutomaton {
-  // Of each edge, when it has been read: a state where the required one is missing, and one where it is not.
+  // Pattern edge i has two states: 2i before the required kind has occurred, and 2i + 1 after.
   const states = 2 * edges.length
   const next = noTransitions(states)
   const accepts = new Uint8Array(states)

@@ -1,23 +1,24 @@
-/** The part of a dependency graph that cycles can be in: its strong components of more than one node, which are usually none. */
+/** Restricts a dependency graph to its strongly connected components with more than one node. Usually there are none. */
 import { type Csr, EdgeList } from '../graph/edge-list.ts'
 import { strongComponents } from '../graph/strong-components.ts'
 import type { DependencyGraph } from './dependency-graph.ts'
 
 /**
- * Marks the kind of an edge from a helper node here: what leads into the helper nodes has been followed, and this is only the rest of it.
- * Every mask of kinds that is used on a cyclic part has it.
+ * A flag on the kind of every edge that leaves a helper node. Such an edge continues a dependency that was already counted on entering the
+ * helper nodes. Every kind mask used on a cyclic subgraph must include this flag.
  */
 export const through = 32
 
+/** The nodes and edges of a dependency graph that lie on cycles, renumbered in their original order. */
 export interface CyclicPart {
   readonly graph: Csr
-  /** Its first nodes are transactions; those from here on are helper nodes. */
+  /** The number of transaction nodes. Nodes from this index on are helper nodes. */
   readonly transactions: number
-  /** Of each node: the one that it is in the whole graph. */
+  /** Per node: its index in the full graph. */
   readonly original: Int32Array
 }
 
-/** @returns null if there are no cycles */
+/** Returns the subgraph that contains all cycles, or null if the graph is acyclic. */
 export function cyclicPart({ csr, transactions }: DependencyGraph): CyclicPart | null {
   const components = strongComponents(csr)
   if (components.count === csr.nodes) return null

@@ -1,8 +1,8 @@
 /**
- * Which anti-dependencies close a cycle that has no other: those whose target reaches their source by other edges alone. It is asked of all of
- * them, 32 targets in one pass over the part of the graph between these targets and the sources. Since components are numbered
- * nearly by time, and an anti-dependency that may close a cycle is between transactions of about the same time, that part is
- * mostly small.
+ * Finds the rw edges that close a G-single cycle: those whose target reaches their source without another rw edge.
+ *
+ * Reachability is computed bit-parallel, for 32 targets per pass over the components between those targets and their sources. Components
+ * are numbered roughly by time, and a candidate edge joins transactions that are close in time, so each pass is usually short.
  */
 import { rw } from '../edge.ts'
 import type { StrongComponents } from '../graph/strong-components.ts'
@@ -10,17 +10,20 @@ import type { CyclicPart } from './cycles-part.ts'
 
 export interface SingleQuestion {
   readonly part: CyclicPart
-  /** The edges that the path back may have; not rw. */
+  /** A mask of the edge kinds allowed on the return path. Excludes rw. */
   readonly kinds: number
-  /** The components that those make. */
+  /** The strongly connected components under `kinds`. */
   readonly components: StrongComponents
-  /** The components that they make together with rw edges. */
+  /** The strongly connected components under `kinds` plus rw. */
   readonly closed: StrongComponents
-  /** Kinds of which the path back must have an edge; 0: none. */
+  /** A mask of edge kinds, one of which must be on the return path, or 0 for no requirement. */
   readonly required: number
 }
 
-/** @param found called with each such edge, until it returns false; with a requirement, the path back may come to a transaction twice */
+/**
+ * Calls `found` with each rw edge that closes a G-single cycle, until it returns false. If an edge kind is required, the return path may
+ * visit a transaction twice.
+ */
 export function singleAntiDependencies(question: SingleQuestion, found: (edge: number) => boolean): void {
   const { required, components } = question
   const { to } = question.part.graph
@@ -28,12 +31,12 @@ export function singleAntiDependencies(question: SingleQuestion, found: (edge: n
   const { place } = lineup
   const { edges, sources } = candidatesOf(question, place)
   const fulfils = required === 0 ? null : withInnerEdge(question, place)
-  // Of each place: which of the 32 targets lead to it, and which of them by a required edge.
+  // Per position: bit masks of the current targets that reach it, and of those that reach it through a required edge.
   const reached = new Int32Array(components.count)
   const fulfilled = required === 0 ? reached : new Int32Array(components.count)
   const bits = new Int32Array(edges.length)
   for (let done = 0; done < edges.length; ) {
-    // Candidates come in falling order of the places of their targets; edges to the same place share a bit.
+    // Candidates are sorted by descending target position. Edges with the same target position share a bit.
     const first = done
     const high = place[to[edges[first] as number] as number] as number
     let low = high
@@ -56,13 +59,15 @@ export function singleAntiDependencies(question: SingleQuestion, found: (edge: n
   }
 }
 
-/** The components in a row: those inside one closed component together, and edges inside of it lead to lower places. */
+/**
+ * Assigns each component a position such that every `closed` component is contiguous and its non-rw edges never lead to a higher position.
+ */
 interface Lineup {
-  /** Of each node: the place of its component. */
+  /** Per node: the position of its component. */
   readonly place: Int32Array
-  /** All nodes, by place. */
+  /** All nodes, sorted by position. */
   readonly nodes: Int32Array
-  /** Bounds of the places in `nodes`. */
+  /** Per position: its start offset in `nodes`, followed by the final end offset. */
   readonly from: Int32Array
 }
 
@@ -92,7 +97,7 @@ function lineUp({ part, components, closed }: SingleQuestion): Lineup {
   return { place, nodes, from }
 }
 
-/** From the places with bits to those that they lead to, down to the lowest of interest. */
+/** Propagates the reachability masks along edges, from position `high` down to `low`. */
 function spread(
   { part, kinds, closed, required }: SingleQuestion,
   { place, nodes, from: membersFrom }: Lineup,
@@ -121,7 +126,7 @@ function spread(
   }
 }
 
-/** The rw edges whose target may reach their source, with their sources, in falling order of the places of their targets. */
+/** Returns the rw edges whose target might reach their source, and their sources, sorted by descending target position. */
 function candidatesOf({ part, components, closed }: SingleQuestion, place: Int32Array): { edges: Int32Array; sources: Int32Array } {
   const { nodes, from, to, kind } = part.graph
   const mayClose = (source: number, edge: number): boolean => {
@@ -130,7 +135,7 @@ function candidatesOf({ part, components, closed }: SingleQuestion, place: Int32
       kind[edge] === rw && closed.component[source] === closed.component[target] && (place[target] as number) >= (place[source] as number)
     )
   }
-  // Where the next candidate into each place goes.
+  // Counting sort: per position, the output index of the next candidate that targets it.
   const next = new Int32Array(components.count + 1)
   for (let node = 0; node < nodes; node++) {
     for (let edge = from[node] as number; edge < (from[node + 1] as number); edge++) {
@@ -156,7 +161,7 @@ function candidatesOf({ part, components, closed }: SingleQuestion, place: Int32
   return { edges, sources }
 }
 
-/** Of each place: 1 if a required edge is inside its component. */
+/** Returns, per position, 1 if its component contains an edge of a required kind. */
 function withInnerEdge({ part, components, required }: SingleQuestion, place: Int32Array): Uint8Array {
   const { nodes, from, to, kind } = part.graph
   const has = new Uint8Array(components.count)

@@ -1,26 +1,26 @@
-/** Where searches for cycles of a class begin: at one edge in each component that can have such a cycle, and at some more. */
+/** Chooses the edges at which cycle searches start: one in each eligible component, plus an evenly spaced sample. */
 import type { CyclicPart } from './cycles-part.ts'
 
-/** Of how many components at most one edge is taken. */
+/** The maximum number of components that get a dedicated start edge. */
 const componentsMax = 64
-/** How many edges more are taken, evenly among all: at least this many, where there are, and less than twice as many. */
+/** The sample has at least this many edges, if that many exist, and fewer than twice as many. */
 const samplesMin = 128
 
 export interface StartQuestion {
   readonly part: CyclicPart
-  /** Kinds of the edges to start from. */
+  /** A mask of the kinds that a start edge may have. */
   readonly first: number
-  /** Kinds that the component must have an edge of each of. */
+  /** A component is eligible only if it contains an edge of each of these kinds. */
   readonly required: readonly number[]
-  /** The component that an edge is inside of, or -1. */
+  /** Returns the component that contains the edge, or -1 if it crosses components. */
   inside(node: number, edge: number): number
-  /** How many components there are. */
+  /** The number of components. */
   readonly components: number
 }
 
 export interface StartEdges {
   readonly edges: readonly number[]
-  /** The first so many are of different components. */
+  /** The number of leading entries of `edges` that are each from a different component. */
   readonly distinct: number
 }
 

@@ -1,6 +1,6 @@
 /**
- * Short cycles of a class, by breadth-first search over pairs of a node and a state of the automaton of the class. Helper nodes cost
- * nothing, and a cycle that is found has transactions only.
+ * Finds short cycles of a class by breadth-first search over the product of the graph and the class's automaton. Helper nodes add nothing
+ * to a path's length and are omitted from the result.
  */
 import { firstWhere } from '../../../core/bisect.ts'
 import { extended } from '../../../core/growing-array.ts'
@@ -10,15 +10,15 @@ import { type CycleAutomaton, classOfCycle, type KeyRule, transition } from './c
 import type { CyclicPart } from './cycles-part.ts'
 
 export class CycleSearch {
-  /** How many edges all searches have looked at. */
+  /** The total number of edges examined by all searches. */
   spent = 0
   readonly #part: CyclicPart
-  /** Of each pair of node and state: the last search that came there. */
+  /** Per (node, state) pair: the number of the last search that visited it. */
   #visited = new Int32Array()
-  /** Of pairs of which it matters: the keys of the edges by which the last search came there. */
+  /** For pairs whose continuation depends on the incoming edge's key: the keys with which the current search has reached them. */
   readonly #keysOf = new Map<number, Set<number>>()
   #searches = 0
-  // What has been reached, in order of the distance: the pair, from where (-1: by the first edge), and by which edge.
+  // The BFS queue, as parallel arrays: the pair, its parent's queue index (-1 for the root), and the incoming edge.
   #pair = new Int32Array(1024)
   #origin = new Int32Array(1024)
   #edge = new Int32Array(1024)
@@ -29,10 +29,11 @@ export class CycleSearch {
   }
 
   /**
-   * A shortest closed walk that begins with an edge and that the automaton accepts, or a part of it that is a simple cycle of the same class.
-   * @param edge one of the kinds that the automaton reads first, from a transaction
-   * @param component of each node; the walk stays in that of the edge
-   * @returns the cycle, the edge last if it is still there; null if there is no such walk, or no such cycle in the one that was found
+   * Finds a simple cycle that the automaton accepts. Takes a shortest closed walk that starts with `edge` and reduces it to a simple cycle
+   * of the same class. If that fails, falls back to a bounded depth-first search.
+   * @param edge an edge that leaves a transaction and has one of the automaton's `first` kinds
+   * @param component the component of each node; the walk stays within the component of `edge`
+   * @returns the cycle, with `edge` last unless the reduction removed it, or null if none was found
    */
   through(edge: number, automaton: CycleAutomaton, component: Int32Array): readonly CycleStep[] | null {
     const walk = this.#walk(edge, automaton, component)
@@ -42,8 +43,8 @@ export class CycleSearch {
   }
 
   /**
-   * Goes along simple paths, for a while: where no shortest walk is simple, which is rare, there is no better way. In a form, several edges of
-   * session order in a row, or of real-time order, stand for one: the transactions between them may be on the path elsewhere.
+   * Runs a bounded depth-first search over simple paths, for the rare case that the shortest walk is not simple. In a pattern, consecutive
+   * session edges or consecutive real-time edges count as one, so the transactions between them may also occur elsewhere on the path.
    */
   #simple(first: number, { states, start, next, accepts, keys, isForm }: CycleAutomaton, component: Int32Array): CycleStep[] | null {
     const { graph, transactions } = this.#part
@@ -55,7 +56,7 @@ export class CycleSearch {
     const path = [first]
     const pairs = [states * (to[first] as number) + start(kind[first] as number)]
     const cursors = [from[to[first] as number] as number]
-    // Of each edge of the path: the transaction that it put there, by leaving it; -1 for none.
+    // Per path edge: the transaction that it added to `onPath` by leaving it, or -1.
     const left = [-1]
     while (path.length > 0 && this.spent++ < limit) {
       const pair = pairs.at(-1) as number
@@ -100,7 +101,7 @@ export class CycleSearch {
     this.#reached = 0
     this.#keysOf.clear()
     this.#reach(states * target + start(kind[first] as number), -1, first)
-    // Helper nodes go first: what they lead to is as near as if they were not there.
+    // Expand helper nodes first, because they add nothing to the distance.
     const helpers: number[] = target < transactions ? [] : [0]
     let head = 0
     while (helpers.length > 0 || head < this.#reached) {
@@ -127,7 +128,10 @@ export class CycleSearch {
     return null
   }
 
-  /** @param isKeyed whether what follows depends on the key of the edge, so that one of another key leads to something new */
+  /**
+   * Enqueues a pair and returns true, unless it was already visited.
+   * @param isKeyed whether the continuation depends on the edge's key, so that the pair must be visited once per key
+   */
   #reach(pair: number, origin: number, edge: number, isKeyed = false): boolean {
     if (isKeyed ? this.#wasReachedBy(pair, this.#part.graph.key[edge] as number) : this.#visited[pair] === this.#searches) return false
     this.#visited[pair] = this.#searches
@@ -151,14 +155,14 @@ export class CycleSearch {
     return false
   }
 
-  /** The edges by which something was reached, and one more. */
+  /** Returns the path to a queue entry, followed by the closing edge. */
   #edgesTo(reached: number, closing: number): number[] {
     const edges = [closing]
     for (let at = reached; at !== -1; at = this.#origin[at] as number) edges.push(this.#edge[at] as number)
     return edges.reverse()
   }
 
-  /** The steps of a walk, the first of them last. */
+  /** Converts a closed walk to cycle steps, dropping helper nodes and moving the first edge to the end. */
   #steps(edges: readonly number[]): CycleStep[] {
     const { graph, transactions, original } = this.#part
     const steps: CycleStep[] = []
@@ -171,7 +175,7 @@ export class CycleSearch {
   }
 }
 
-/** How many edges a search along simple paths looks at. */
+/** The maximum number of steps in one depth-first search over simple paths. */
 const pathEffortMax = 20_000
 
 function isAllowed(rule: KeyRule, key: number | undefined, first: number | undefined, previous: number | undefined): boolean {
@@ -187,14 +191,14 @@ function isAllowed(rule: KeyRule, key: number | undefined, first: number | undef
   }
 }
 
-/** The node that an edge leaves. */
+/** Returns the source node of an edge, by binary search in the row offsets. */
 export function sourceOf(edge: number, from: Int32Array): number {
   return firstWhere(0, from.length - 1, (node) => (from[node + 1] as number) > edge)
 }
 
 /**
- * Cuts a closed walk at transactions that it comes to twice, and keeps the part that is of the same class, until it is simple.
- * @returns null where neither part is
+ * Reduces a closed walk to a simple cycle of the same class, by repeatedly splitting it at a transaction that occurs twice.
+ * @returns null if no split preserves the class
  */
 export function simpleCycle(walk: readonly CycleStep[]): readonly CycleStep[] | null {
   const wanted = classOfCycle(walk)
@@ -223,7 +227,7 @@ function cut(cycle: readonly CycleStep[], wanted: string): [shorter: readonly Cy
   return [null, isSimple]
 }
 
-/** Session order and real-time order are transitive: of several such edges in a row one remains. */
+/** Merges each run of session edges, or of real-time edges, into one edge. Both orders are transitive. */
 export function direct(cycle: readonly CycleStep[]): readonly CycleStep[] {
   return cycle.filter(({ kind }, i) => (kind !== so && kind !== rt) || cycle.at(i - 1)?.kind !== kind)
 }

@@ -1,4 +1,4 @@
-/** The dependencies of a history as a graph, and the one that snapshot isolation is judged on. */
+/** Builds Adya's direct serialization graph, and the start/commit graph that characterizes snapshot isolation. */
 import { rw, wr, ww } from '../edge.ts'
 import type { Facts } from '../facts.ts'
 import { kindsOfOrder } from '../graph/client-order.ts'
@@ -7,12 +7,12 @@ import { type BareCsr, BareEdgeList, type Csr, EdgeList } from '../graph/edge-li
 import type { LevelOrder } from '../level.ts'
 
 export interface DependencyGraph {
-  /** Its first nodes are the transactions; those from here on are helper nodes. */
+  /** The number of transaction nodes. Nodes from this index on are helper nodes. */
   readonly transactions: number
   readonly csr: Csr
 }
 
-/** @param order what more orders transactions: `session` adds so edges, `real-time` so and rt edges */
+/** Builds the graph of ww, wr and rw edges. The order `session` adds so edges, and `real-time` adds so and rt edges. */
 export function dependencyGraph(facts: Facts, order: LevelOrder): DependencyGraph {
   const edges = new EdgeList(facts.slots + 2 * facts.readSlot.length + facts.table.count)
   const nodes = addDependencies(facts, ww | wr | rw | kindsOfOrder(order, facts), edges)
@@ -20,11 +20,12 @@ export function dependencyGraph(facts: Facts, order: LevelOrder): DependencyGrap
 }
 
 /**
- * The graph with two nodes for each node u, where it starts (2u) and where it commits (2u + 1). A path in it is one of dependencies of which no two rw
- * edges come one after another, so that it is acyclic exactly if the dependencies, each followed by at most one rw edge, are: the condition of
- * snapshot isolation (Cerone and Gotsman, PODC 2016, theorem 10). Edges lead from a commit to a start; those of kind rw from a start to a
- * commit; and from each start to its commit.
- * @param transactions nodes from here on are helpers: they have the first node only
+ * Splits each node u into a start node (2u) and a commit node (2u + 1). Each start leads to its commit, rw edges lead from a start to a
+ * commit, and all other edges lead from a commit to a start.
+ *
+ * Paths in the result correspond to dependency paths with no two consecutive rw edges. It is therefore acyclic exactly if every dependency
+ * cycle has adjacent rw edges, which is the condition for snapshot isolation (Cerone and Gotsman, PODC 2016, theorem 10).
+ * @param transactions nodes from this index on are helper nodes, which use only their start node
  */
 export function startCommitGraph(graph: Csr, transactions: number, kinds: number): BareCsr {
   const edges = new BareEdgeList(graph.to.length + transactions)

@@ -1,4 +1,4 @@
-/** What is wrong with a history as plain data, for other programs. */
+/** Exports an explained violation as JSON-compatible data. */
 import type { Value } from '../../../core/value.ts'
 import { type EdgeKind, rt, rw, so, wr, ww } from '../edge.ts'
 import { transactionOf } from '../table/table-builder.ts'
@@ -6,19 +6,19 @@ import type { Transaction, TransactionOperation } from '../table/transaction.ts'
 import { explanationText, type Story } from './explain.ts'
 
 export interface AnomalyDocument {
-  /** The anomaly, or the level that is violated. */
+  /** The name of the anomaly or of the violated level. */
   readonly name: string
   readonly transactions: readonly TransactionDocument[]
-  /** The dependencies that contradict each other; empty where no cycle is needed to see what is wrong. */
+  /** The edges of the dependency cycle. Empty for a non-cycle anomaly. */
   readonly cycle: readonly EdgeDocument[]
-  /** The proof in words, one line a sentence. */
+  /** The explanation as lines of text, without wrapping. */
   readonly explanation: readonly string[]
 }
 
 export interface TransactionDocument extends Omit<Transaction, 'steps'> {
-  /** Its name in the explanation, such as `T1`. */
+  /** The transaction's label in the explanation, such as `T1`. */
   readonly id: string
-  /** All of them: `[f, key, value]`, or `[f, key]` of a read of which nobody knows what it returned. */
+  /** Every step, as `[f, key, value]`, or as `[f, key]` for a read with an unknown result. */
   readonly steps: readonly (readonly Value[])[]
 }
 
@@ -26,11 +26,12 @@ export interface EdgeDocument {
   readonly from: string
   readonly to: string
   readonly kind: 'ww' | 'wr' | 'rw' | 'session' | 'real-time'
-  /** Of ww, wr and rw. */
+  /** Present for ww, wr and rw edges. */
   readonly key?: Value
   readonly because: string
 }
 
+/** Converts an explained violation to plain data, with the same transaction labels as its text. */
 export function anomalyDocument({ name, explanation, facts, cast, edges }: Story): AnomalyDocument {
   const { table } = facts
   return {

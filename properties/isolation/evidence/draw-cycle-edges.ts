@@ -1,4 +1,4 @@
-/** The edges of a picture: those that contradict each other, and what else the same transactions have to do with each other. */
+/** Selects the edges of a diagram: the cycle, plus the wr and session edges among the same transactions. */
 import { type Edge, so, wr } from '../edge.ts'
 import type { Facts } from '../facts.ts'
 import type { Story } from './explain.ts'
@@ -6,11 +6,11 @@ import type { ReasonedEdge } from './explain-cycle.ts'
 import { reasonOf } from './explain-edges.ts'
 
 export interface DrawnEdge extends ReasonedEdge {
-  /** Whether it is one of those that contradict each other. */
+  /** Whether the edge is part of the proof, as opposed to context. */
   readonly isProof: boolean
 }
 
-/** Each once: first the proof, in its order, then the others, in the order of names. */
+/** Returns the edges to draw, without duplicates: the proof's edges in order, then the others by target label. */
 export function drawnEdges({ facts, cast, edges }: Story): DrawnEdge[] {
   const drawn = new Map<string, DrawnEdge>()
   const add = (edge: ReasonedEdge, isProof: boolean): void => {
@@ -36,7 +36,7 @@ function readsFrom({ readsFrom: from, readSlot, readKey, writer }: Facts, to: nu
   return found
 }
 
-/** The last of them before one in its session. */
+/** Returns the session edge into `to` from its latest predecessor among `transactions`, if there is one. */
 function sessionBefore({ table: { session } }: Facts, to: number, transactions: readonly number[]): Edge[] {
   const before = transactions.filter((other) => other < to && session[other] !== -1 && session[other] === session[to])
   return before.length === 0 ? [] : [{ from: Math.max(...before), to, kind: so, key: -1 }]

@@ -1,7 +1,6 @@
 /**
- * Pictures of transactions that contradict each other, for Graphviz and for Mermaid: a node for each transaction, with its steps, and an
- * edge for each dependency. Those that contradict each other are thick; others between the same transactions are thin. The kinds of
- * edges have their colour and their line, and are named.
+ * Draws a violation for Graphviz or Mermaid, with a node per transaction that lists its steps and an edge per dependency. Edges of the
+ * proof are thick and other edges are thin. Each edge kind has its own label, colour and line style.
  */
 import { type EdgeKind, rt, rw, so, wr, ww } from '../edge.ts'
 import { drawnEdges } from './draw-cycle-edges.ts'
@@ -10,7 +9,7 @@ import type { Story } from './explain.ts'
 import { keyText } from './explain-words.ts'
 import { transactionText } from './transaction-labels.ts'
 
-/** A picture in Graphviz' language DOT; edges go from step to step where steps prove them. */
+/** Renders a violation in Graphviz's DOT language. Edges attach to the steps that witness them, if any. */
 export function cycleDot(story: Story): string {
   const { cast, explanation } = story
   const nodes = cast.transactions.map((transaction) => {
@@ -23,12 +22,12 @@ export function cycleDot(story: Story): string {
     const width = isProof ? 3 : 1
     return `  ${dotEnd(story, from, fromStep)} -> ${dotEnd(story, to, toStep)} [label="${label}", color="${colour}", fontcolor="${colour}", penwidth=${width}, ${dot}]`
   })
-  // Left to right, the fields of a record are below each other.
+  // With rankdir=LR, the fields of a record are stacked vertically.
   const graph = ['rankdir=LR', 'node [shape=record, fontname="Helvetica"]', 'edge [fontname="Helvetica"]'].map((line) => `  ${line}`)
   return ['digraph {', `  label="${dotEscaped(explanation.title)}"`, ...graph, ...nodes, ...edges, '}', ''].join('\n')
 }
 
-/** A flowchart in Mermaid. */
+/** Renders a violation as a Mermaid flowchart. */
 export function cycleMermaid(story: Story): string {
   const { cast, explanation } = story
   const nodes = cast.transactions.map((transaction) => {
@@ -51,7 +50,7 @@ interface Look {
   readonly name: string
   readonly colour: string
   readonly dot: string
-  /** Lengths of strokes and gaps. */
+  /** The SVG `stroke-dasharray`, or empty for a solid line. */
   readonly dashes: string
 }
 

@@ -1,4 +1,4 @@
-/** What is wrong where no cycle is needed to see it, in sentences; which steps prove each is told in inference.ts. */
+/** Explains non-cycle anomalies. inference.ts documents the steps that witness each one. */
 import type { Anomaly } from '../anomaly.ts'
 import { initialVersion, transactionOfStep } from '../table/transaction-table.ts'
 import { assumedOrder, orderOfWrites, type Scene } from './explain-orders.ts'
@@ -6,13 +6,14 @@ import { Phrases } from './explain-phrases.ts'
 import { isAppend, versionSeen } from './explain-steps.ts'
 import { keyText } from './explain-words.ts'
 
+/** The text that explains a non-cycle anomaly. */
 export interface Account {
-  /** Sentences. */
+  /** The observations that lead to the conclusion, one sentence each. */
   readonly because: readonly string[]
   readonly conclusion: string
 }
 
-/** @param anomaly one without a cycle */
+/** Describes a non-cycle anomaly, and marks its witness steps for display. */
 export function accountOf(scene: Scene, anomaly: Anomaly): Account {
   const { name, steps = [] } = anomaly
   scene.cast.show(...steps)
@@ -96,7 +97,7 @@ export function accountOf(scene: Scene, anomaly: Anomaly): Account {
   }
 }
 
-/** Writes that each come before the next. */
+/** Describes a cycle in the version order of one key. */
 function versionCycle(scene: Scene, { steps = [], key }: Anomaly, say: Phrases): string[] {
   const [first = -1, second = -1, third = -1] = steps
   const { table } = scene.facts
@@ -113,7 +114,7 @@ function versionCycle(scene: Scene, { steps = [], key }: Anomaly, say: Phrases):
   })
 }
 
-/** That a read saw what comes before a write. */
+/** Returns a clause stating that the read observed a version older than the write. */
 function missed(scene: Scene, say: Phrases, read: number, write: number): string {
   const { facts } = scene
   const { versions, key } = facts.table

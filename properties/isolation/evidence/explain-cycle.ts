@@ -1,4 +1,4 @@
-/** A cycle of dependencies as a contradiction in words. */
+/** Explains a dependency cycle as a proof by contradiction. */
 import type { CycleStep } from '../anomaly.ts'
 import type { Edge } from '../edge.ts'
 import { type Reason, reasonOf } from './explain-edges.ts'
@@ -7,12 +7,12 @@ import type { Cast } from './transaction-labels.ts'
 
 export interface ReasonedEdge extends Edge, Reason {}
 
-/** The edges of a cycle, the last one back to its beginning, with their reasons. */
+/** Returns the edges of a cycle, including the closing edge, each with its justification. */
 export function reasonedEdges(scene: Scene, cycle: readonly CycleStep[]): ReasonedEdge[] {
   return reasonedPath(scene, cycle, (cycle[0] as CycleStep).transaction)
 }
 
-/** The edges of a path that the last edge leads to an end of. */
+/** Returns the edges of a path whose last step leads to `end`, each with its justification. */
 export function reasonedPath(scene: Scene, path: readonly CycleStep[], end: number): ReasonedEdge[] {
   return path.map(({ transaction: from, kind, key }, i) => {
     const edge: Edge = { from, to: path[i + 1]?.transaction ?? end, kind, key }
@@ -20,7 +20,7 @@ export function reasonedPath(scene: Scene, path: readonly CycleStep[], end: numb
   })
 }
 
-/** `T1 < T2, because ...`, the last one with the contradiction. */
+/** Returns one sentence per edge, such as `T1 < T2, because ...`. The last one states the contradiction. */
 export function cycleSentences(cast: Cast, edges: readonly ReasonedEdge[]): string[] {
   return edges.map(({ from, to, text }, i) => {
     const claim = `${cast.name(from)} < ${cast.name(to)}, because ${text}`

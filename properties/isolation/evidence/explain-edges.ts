@@ -1,4 +1,4 @@
-/** Why one transaction comes before another: a clause for each kind of dependency, with the steps that prove it. */
+/** Justifies a dependency edge with a clause and the steps that witness it. */
 import { processName } from '../../operation-text.ts'
 import { type Edge, rt, rw, so, wr, ww } from '../edge.ts'
 import type { Facts } from '../facts.ts'
@@ -8,16 +8,16 @@ import { appendsTo, chainOf, initialWriter, isAppend, readsOf, seenBy, unknownWr
 import { keyText, resultText, versionText } from './explain-words.ts'
 
 export interface Reason {
-  /** Such as `T2 observed T1's append of 4 to x`. */
+  /** A clause such as `T2 observed T1's append of 4 to x`. */
   readonly text: string
-  /** The step of each of the two transactions that proves it; -1 where that is none. */
+  /** The witness steps in the source and target transactions, or -1 if there is none. */
   readonly fromStep: number
   readonly toStep: number
 }
 
-/** @param scene whose cast the transactions that are spoken of join */
+/** Justifies an edge. Labels every transaction that the text mentions, and marks the witness steps for display. */
 export function reasonOf(scene: Scene, { from, to, kind, key }: Edge): Reason {
-  // Names are given in the order of the sentence.
+  // Label the endpoints first, so that labels are numbered in the order of the sentence.
   scene.cast.name(from)
   scene.cast.name(to)
   switch (kind) {
@@ -71,7 +71,10 @@ function misses(scene: Scene, from: number, to: number, key: number): Reason {
   return { text: missText(scene, from, to, key, read, write), fromStep: read, toStep: write }
 }
 
-/** Of several reads of the key the one that is known to have seen less, the first of them where that is not known. */
+/**
+ * Returns the read of `key` by `from` that witnesses the rw edge. Prefers a read of a version known to precede the write of `to`, and falls
+ * back to the first read.
+ */
 function missingRead({ facts, argued }: Scene, from: number, to: number, key: number): number | undefined {
   const { table } = facts
   const all = readsOf(table, from, key)
@@ -89,7 +92,7 @@ function missingRead({ facts, argued }: Scene, from: number, to: number, key: nu
   )
 }
 
-/** The place of a transaction's write in the order of its key; that of no write is before all, and where it is unknown after them. */
+/** Returns the position of a transaction's write in the key's version order: -1 for the initial version, and Infinity if unknown. */
 function placeOf({ slotsFrom, writer, place }: Facts, transaction: number, key: number): number {
   if (transaction === initialWriter) return -1
   const end = slotsFrom[key + 1] as number
@@ -98,7 +101,10 @@ function placeOf({ slotsFrom, writer, place }: Facts, transaction: number, key: 
   return Number.POSITIVE_INFINITY
 }
 
-/** Of appends that are not in a list that was read the first in the order of the key. */
+/**
+ * Returns the write of `to` that the read missed: for a list, its earliest append that is absent from the result; for a register, its last
+ * write.
+ */
 function missedWrite({ facts }: Scene, read: number, to: number, key: number): number {
   const { table } = facts
   const { lists, versions } = table
@@ -123,7 +129,7 @@ function missText(scene: Scene, from: number, to: number, key: number, read: num
   if (table.kind[read] === readListStep) {
     const saw = versionSeen(facts, read)
     const isSeen = write !== -1 && table.lists.elements(table.version[read] as number).includes(table.version[write] as number)
-    // Where a list contradicts the order in which its elements were appended.
+    // The list contains the element, but in an order that contradicts the order of the appends.
     if (isSeen && saw >= 0) return `${reader} read ${x} as ${result}, and ${writer} appended ${value} after ${versionText(table, saw)}`
     return `${reader} read ${x} as ${result}, and ${writer} appended ${value} after it`
   }

@@ -1,10 +1,12 @@
-/** How it is known that transactions took effect of which nobody saw the outcome: others read what they wrote. */
+/** Explains why an indeterminate transaction must have committed: another transaction read its writes. */
 import type { Facts } from '../facts.ts'
 import { committed, readListStep, readStep, transactionOfStep, unknownOutcome } from '../table/transaction-table.ts'
 import type { Scene } from './explain-orders.ts'
 import { Phrases } from './explain-phrases.ts'
 
-/** A sentence for each of the cast that took effect without a known outcome; up to a reader that committed. */
+/**
+ * Returns sentences that link each labelled indeterminate transaction that took effect, through a chain of reads, to a committed reader.
+ */
 export function effectSentences(scene: Scene): string[] {
   const { cast, facts } = scene
   const { status, versions } = facts.table
@@ -23,16 +25,16 @@ export function effectSentences(scene: Scene): string[] {
 }
 
 interface Sighting {
-  /** A step that read a version of the transaction before. */
+  /** The step that read `version`. */
   readonly read: number
   readonly version: number
 }
 
-/** A read of what a transaction wrote, one of what that reader wrote, and so on up to a reader that committed: as few as possible. */
+/** Returns a shortest chain of reads from a transaction to a committed reader, or an empty array if there is none. */
 function sightings(facts: Facts, transaction: number): Sighting[] {
   const { status } = facts.table
   const found = new Map<number, readonly Sighting[]>([[transaction, []]])
-  // A map also goes through what is added to it on the way.
+  // Breadth-first search: Map iteration also visits entries added during the loop.
   for (const [writer, path] of found) {
     for (const sighting of readsFrom(facts, writer)) {
       const reader = transactionOfStep(facts.table, sighting.read)
@@ -43,7 +45,10 @@ function sightings(facts: Facts, transaction: number): Sighting[] {
   return []
 }
 
-/** Those by others that took effect, the first of those that committed before all others. */
+/**
+ * Returns the reads of the writer's versions by other transactions that took effect. If a committed transaction made one, returns only the
+ * first such read.
+ */
 function readsFrom({ table, happened }: Facts, writer: number): Sighting[] {
   const { kind, version: versionOf, versions, lists, status } = table
   const found: Sighting[] = []

@@ -1,26 +1,27 @@
-/** How it is known that one transaction's write of a key comes before another's. */
+/** Justifies the version order between two transactions' writes to a key. */
 import type { Facts } from '../facts.ts'
 import { transactionOfStep } from '../table/transaction-table.ts'
 import { chainOf, isAppend, lastVersion, readHaving, readsOf, seenBy, versionSeen, writesOf } from './explain-steps.ts'
 import { keyText, resultText, versionText } from './explain-words.ts'
 import type { Cast } from './transaction-labels.ts'
 
-/** What an explanation speaks of. */
+/** The state shared by the functions that build one explanation. */
 export interface Scene {
   readonly facts: Facts
   readonly cast: Cast
-  /** Why an order of writes that no read shows is as it is, where something beside the facts says so. */
+  /** Returns the justification of a write order that the proof derived or assumed, or null if the proof has none. */
   readonly argued?: ((before: number, after: number, key: number) => string | null) | undefined
 }
 
 export interface WriteOrder {
-  /** The writes, steps of the table. */
+  /** The earlier and the later write, as step indices, or -1 if missing. */
   readonly before: number
   readonly after: number
-  /** How their order is known, as a clause; `null` where that cannot be told. */
+  /** A clause that justifies the order, or null if none was found. */
   readonly how: string | null
 }
 
+/** Finds the writes of transactions `before` and `after` to a key, and justifies their order. */
 export function orderOfWrites(scene: Scene, before: number, after: number, key: number): WriteOrder {
   const { cast, facts } = scene
   const { table } = facts
@@ -33,13 +34,13 @@ export function orderOfWrites(scene: Scene, before: number, after: number, key: 
   return { before: earlier, after: later, how: argued ?? overwritten(scene, before, after, key) ?? assumed(scene, before, after, key) }
 }
 
-/** `T1's append of 3 to x`, of a step. */
+/** Formats a write step, such as `T1's append of 3`. */
 export function writeText({ cast, facts: { table } }: Scene, step: number): string {
   const version = versionText(table, table.version[step] as number)
   return `${cast.name(transactionOfStep(table, step))}'s ${isAppend(table, step) ? 'append' : 'write'} of ${version}`
 }
 
-/** Where lists were read that have both, or that have all of the one and nothing of the other. */
+/** Justifies the order by a list read that has both appends, or that has the first while no read has the second. Returns null otherwise. */
 function inLists(scene: Scene, before: number, after: number, key: number): WriteOrder | null {
   const { cast, facts } = scene
   const { table } = facts
@@ -66,7 +67,10 @@ function inLists(scene: Scene, before: number, after: number, key: number): Writ
   return { before: seen, after: unseen, how: `${reader} read ${keyText(table, key)} as ${list}, and no read contains the second value` }
 }
 
-/** Elements of the two, the first one's before the other's; next to each other if possible, as where they are mixed. */
+/**
+ * Finds an element appended by `before` that precedes one appended by `after`. Prefers adjacent elements, which matters if the appends
+ * interleave.
+ */
 function pairInChain({ table }: Facts, chain: Int32Array, before: number, after: number): readonly [number, number] | null {
   const writer = (i: number): number => table.versions.transaction[chain[i] as number] as number
   let earlier = -1
@@ -80,7 +84,7 @@ function pairInChain({ table }: Facts, chain: Int32Array, before: number, after:
   return pair
 }
 
-/** The second read what the first wrote, and then wrote itself. */
+/** Justifies the order by the later writer having read the earlier writer's version. Returns null if it did not. */
 function overwritten({ cast, facts }: Scene, before: number, after: number, key: number): string | null {
   const { table } = facts
   const read = readsOf(table, after, key).find((step) => seenBy(facts, step) === before)
@@ -89,7 +93,10 @@ function overwritten({ cast, facts }: Scene, before: number, after: number, key:
   return `${cast.name(after)} had read ${cast.name(before)}'s value before it wrote its own`
 }
 
-/** An option says that each key by itself keeps to real time, or to the order of sessions. */
+/**
+ * Justifies the order by the `versions` option, which assumes that each key is sequential or linearizable. Returns null if it does not
+ * apply.
+ */
 function assumed(scene: Scene, before: number, after: number, key: number): string | null {
   const { table, extra } = scene.facts
   if (!extra.some((edge) => edge.from === before && edge.to === after && edge.key === key)) return null
@@ -97,7 +104,10 @@ function assumed(scene: Scene, before: number, after: number, key: number): stri
   return assumedOrder(scene, key, ...versions) ?? 'by the assumed order of versions'
 }
 
-/** The transactions that wrote or read two versions, of which the first precedes the second; what they did is called the former and the latter. */
+/**
+ * Justifies that version `former` precedes `latter`, by two transactions that accessed them in session or real-time order. Returns null if
+ * there are none.
+ */
 export function assumedOrder({ cast, facts }: Scene, key: number, former: number, latter: number): string | null {
   const x = keyText(facts.table, key)
   const second = accessing(facts, latter, key)
@@ -115,7 +125,7 @@ export function assumedOrder({ cast, facts }: Scene, key: number, former: number
   return null
 }
 
-/** The transactions that wrote or read a version. */
+/** Returns the transactions that took effect and wrote or read a version. */
 function accessing(facts: Facts, version: number, key: number): number[] {
   const { table } = facts
   const found = new Set<number>()

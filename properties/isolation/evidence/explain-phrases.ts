@@ -1,4 +1,4 @@
-/** The phrases of which sentences about steps consist. */
+/** Builds the phrases that describe individual steps in an explanation. */
 import { initialVersion, readListStep, type TransactionTable, transactionOfStep } from '../table/transaction-table.ts'
 import { type Scene, writeText } from './explain-orders.ts'
 import { isAppend, isRead } from './explain-steps.ts'
@@ -41,23 +41,23 @@ export class Phrases {
     return isAppend(this.#table, step) ? 'appended' : 'wrote'
   }
 
-  /** `T1's write of 4`. */
+  /** Returns a phrase such as `T1's write of 4`. */
   write(step: number): string {
     return writeText(this.#scene, step)
   }
 
-  /** `appended 4 to x`. */
+  /** Returns a phrase such as `appended 4 to x`. */
   wrote(step: number): string {
     return `${this.verb(step)} ${this.value(step)} to ${this.key(step)}`
   }
 
-  /** `T1 read x as 4`. */
+  /** Returns a phrase such as `T1 read x as 4`. */
   read(step: number, verb = 'read'): string {
     const how = this.#isInitial(step) ? initially : this.as(step)
     return `${this.who(step)} ${verb} ${this.key(step)} ${how}`
   }
 
-  /** `as [1 4]`, or that it was what was there before the history. */
+  /** Describes a read's result, such as `as [1 4]`. The initial version gets its own wording. */
   as(step: number): string {
     if (this.#isInitial(step)) return `as it was ${initially}`
     const { versions, version } = this.#table
@@ -69,17 +69,17 @@ export class Phrases {
     return !this.isList(step) && this.#table.version[step] === initialVersion
   }
 
-  /** A step as a sentence. */
+  /** Describes a read or write as a full clause. */
   step(step: number): string {
     return this.isRead(step) ? this.read(step) : `${this.who(step)} ${this.wrote(step)}`
   }
 
-  /** Of a list the element that is meant. */
+  /** Returns a suffix such as `, with 4` that points out the relevant element of a list read. Empty for a register. */
   listed(read: number, write: number): string {
     return this.isList(read) ? `, with ${this.value(write)}` : ''
   }
 
-  /** That a read saw a write. */
+  /** Returns a clause stating that the read observed the write. */
   observed(read: number, write: number): string {
     return this.isList(read)
       ? `${this.who(read)} observed ${this.write(write)} to ${this.key(read)}`
@@ -92,7 +92,7 @@ export class Phrases {
       : `${this.who(write)} ${this.wrote(write)}, and then read it ${this.as(read)}.`
   }
 
-  /** What of a read nothing wrote. */
+  /** Returns the value or list element in a read's result that no transaction wrote. */
   unwritten(read: number): string {
     const { lists, versions, version } = this.#table
     if (!this.isList(read)) return this.value(read)
@@ -100,7 +100,7 @@ export class Phrases {
     return element === undefined ? 'it' : versionText(this.#table, element)
   }
 
-  /** `4 is there 2 times`, of the element that an append appended, or of the first that is there more than once. */
+  /** Returns a phrase such as `4 occurs 2 times`, for the appended element or, if `append` is -1, the first duplicate. */
   repeated(read: number, append: number): string {
     const { lists, version } = this.#table
     const elements = lists.elements(version[read] as number)

@@ -1,4 +1,4 @@
-/** Why no order of the writes fulfils a level, in words: orders that follow, and proofs by cases. */
+/** Explains a proof that no version order satisfies a level, including its derived orders and case splits. */
 import type { CycleStep } from '../anomaly.ts'
 import { cycleName } from '../cycles/cycle-name.ts'
 import type { Facts } from '../facts.ts'
@@ -12,19 +12,19 @@ import { titleOf } from './explain-titles.ts'
 import { keyText, versionText } from './explain-words.ts'
 import { Cast } from './transaction-labels.ts'
 
-/** The story of a level that is violated, by the facts that it was decided on. */
+/** Explains the violation of a level that the order search refuted. `facts` must be those that the proof was built from. */
 export function storyOfProof(level: IsolationLevel, proof: OrderProof, facts: Facts): Story {
   const explainer = new ProofExplainer(facts)
   const sentences = explainer.explain(proof, [])
   const scene = explainer.scene([])
-  // A cycle that rests on orders which only the level shows has no name: what it is called may not be there.
+  // Do not name a cycle that depends on orders derived from the level, because the history need not contain that anomaly.
   const isShown = proof.kind === 'cycle' && proof.orders.every((order) => isOverwritten(facts, order))
   if (!isShown) return storyFrom({ name: level, title: `${level} is violated`, scene, edges: explainer.edges, sentences })
   const name = cycleName(proof.cycle)
   return storyFrom({ name, title: titleOf(name), scene, edges: explainer.edges, sentences })
 }
 
-/** An order of the writes of a key that no read shows, with why it is taken to be so. */
+/** A write order that the proof has derived (`as shown`) or assumed in a case split (`as supposed`). */
 interface ArguedOrder {
   readonly key: number
   readonly before: number
@@ -42,7 +42,10 @@ class ProofExplainer {
     this.cast = new Cast(facts.table)
   }
 
-  /** @param orders what holds where it is told */
+  /**
+   * Returns the sentences of a proof or subproof.
+   * @param orders the write orders derived or assumed in the enclosing scope
+   */
   explain(proof: OrderProof, orders: readonly ArguedOrder[]): string[] {
     switch (proof.kind) {
       case 'cycle':
@@ -90,7 +93,7 @@ class ProofExplainer {
     return cycleSentences(this.cast, edges)
   }
 
-  /** `T1's write of 3 to x comes before T2's of 4`. */
+  /** Returns a clause such as `T1's write of 3 to x comes before T2's of 4`. */
   #claim(first: number, second: number, key: number): string {
     const { table } = this.#facts
     const [before = -1, after = -1] = [first, second].map((transaction) => writesOf(table, transaction, key).at(-1) ?? -1)
@@ -100,17 +103,17 @@ class ProofExplainer {
   }
 }
 
-/** Whether the second transaction read what the first wrote, and then wrote itself: the order of the two needs no argument. */
+/** Returns whether `second` read the version that `first` wrote, so that their order needs no further proof. */
 function isOverwritten(facts: Facts, { key, first, second }: Pick<ForcedWrites, 'key' | 'first' | 'second'>): boolean {
   return readsOf(facts.table, second, key).some((step) => seenBy(facts, step) === first)
 }
 
-/** Also of orders that follow from several. */
+/** Returns the justification of a write order that is in `orders` or follows from them by transitivity, or null. */
 function argument(orders: readonly ArguedOrder[], before: number, after: number, key: number): string | null {
   const direct = orders.findLast((order) => order.key === key && order.before === before && order.after === after)
   if (direct !== undefined) return direct.why
   const later = new Set([before])
-  // A set also goes through what is added to it on the way.
+  // Set iteration also visits elements added during the loop.
   for (const writer of later) for (const order of orders) if (order.key === key && order.before === writer) later.add(order.after)
   return later.has(after) ? 'as follows from the orders of writes above' : null
 }

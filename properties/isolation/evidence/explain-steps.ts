@@ -1,4 +1,4 @@
-/** The steps of transactions that prove a dependency: who wrote what, and what a read saw. */
+/** Queries that find the reads and writes that witness a dependency. */
 import type { Facts } from '../facts.ts'
 import {
   appendStep,
@@ -10,12 +10,12 @@ import {
   writeStep,
 } from '../table/transaction-table.ts'
 
-/** What a read saw of others before the history: nothing. */
+/** The writer of a key's initial version. */
 export const initialWriter = -1
-/** What nobody knows. */
+/** Marks a read that cannot be attributed to another transaction that took effect. */
 export const unknownWriter = -2
 
-/** The steps of a transaction on a key, in program order. */
+/** Returns a transaction's steps on a key, in program order. */
 export function stepsOn({ stepsFrom, key: keyOf }: TransactionTable, transaction: number, key: number): number[] {
   const found: number[] = []
   const end = stepsFrom[transaction + 1] as number
@@ -39,12 +39,15 @@ export function isAppend({ kind }: TransactionTable, step: number): boolean {
   return kind[step] === appendStep
 }
 
-/** Whether a transaction writes lists, not registers. */
+/** Returns whether a transaction's writes to a key are list appends. */
 export function appendsTo(table: TransactionTable, transaction: number, key: number): boolean {
   return writesOf(table, transaction, key).some((step) => table.kind[step] !== writeStep)
 }
 
-/** The transaction whose write a read saw, unless that is the reader itself, or did not take effect. */
+/**
+ * Returns the transaction whose write a read observed, or `initialWriter`. Returns `unknownWriter` if the writer is unknown, is the reader
+ * itself, or did not take effect.
+ */
 export function seenBy(facts: Facts, step: number): number {
   const { table, happened } = facts
   const version = versionSeen(facts, step)
@@ -53,7 +56,10 @@ export function seenBy(facts: Facts, step: number): number {
   return writer === -1 || happened[writer] === 0 || writer === transactionOfStep(table, step) ? unknownWriter : writer
 }
 
-/** The version that a read saw, of a list leaving aside what is the reader's own and what did not take effect; or `initialVersion`, or `unknownVersion`. */
+/**
+ * Returns the version that a read observed, `initialVersion` or `unknownVersion`. For a list, this is the last element appended by another
+ * transaction that took effect.
+ */
 export function versionSeen({ table, happened }: Facts, step: number): number {
   const { versions, lists } = table
   const version = table.version[step] as number
@@ -67,13 +73,13 @@ export function versionSeen({ table, happened }: Facts, step: number): number {
   )
 }
 
-/** The version that a transaction leaves of a key: that of its last write. */
+/** Returns the version of a transaction's last write to a key, or -1 if it has none. */
 export function lastVersion(table: TransactionTable, transaction: number, key: number): number {
   const last = writesOf(table, transaction, key).at(-1)
   return last === undefined ? -1 : (table.version[last] as number)
 }
 
-/** The order of the elements of a list: the longest that a transaction which took effect has read, as versions. */
+/** Returns the version order of a list key: the longest list read by a transaction that took effect. */
 export function chainOf(facts: Facts, key: number): Int32Array {
   const { lists, version } = facts.table
   let longest = new Int32Array()
@@ -85,8 +91,8 @@ export function chainOf(facts: Facts, key: number): Int32Array {
 }
 
 /**
- * A read of a list, by a transaction that took effect, which has versions of one key in this order; preferably by one of the preferred.
- * -1: there is none.
+ * Returns a list read that contains `versions` in order, or -1. The reader must have taken effect, and readers that satisfy `isPreferred`
+ * win.
  */
 export function readHaving(facts: Facts, versions: readonly [number, ...number[]], isPreferred: (transaction: number) => boolean): number {
   const { table } = facts

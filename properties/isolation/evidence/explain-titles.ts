@@ -1,23 +1,23 @@
-/** What anomalies are called. */
+/** Titles and one-line summaries of anomalies. */
 import type { AnomalyName, CycleName } from '../anomaly.ts'
 
-/** Such as `G-single (read skew)`; a cycle that needs session order or real time says so. */
+/** Returns a title such as `G-single (read skew)`. The title of a variant mentions session or real-time order. */
 export function titleOf(name: AnomalyName): string {
   const plain = name.replace(/-(session|realtime)$/, '') as CycleName
   const order = name.endsWith('-session') ? ', with session order' : name.endsWith('-realtime') ? ', with real-time order' : ''
   return `${name} (${known[plain as AnomalyName] ?? 'anomaly'}${order})`
 }
 
-/** What happened, in a sentence; null where the name alone says no more than that, as of a level. */
+/** Returns a one-line summary of an anomaly, or null if the name has none, as for a level. */
 export function happenedIn(name: string): string | null {
   const [, plain = name, order = ''] = /^(.*?)(-session|-realtime)?$/.exec(name) ?? []
   if (Object.hasOwn(sentences, plain)) return sentences[plain] ?? null
-  // With real time, each side is several transactions one after the other.
+  // The pattern summaries do not fit the real-time variants, in which each side is a sequence of unrelated transactions.
   const pattern = order === '-realtime' ? undefined : patterns[plain]
   return pattern?.(order === '' ? 'transaction' : 'session') ?? null
 }
 
-/** True of every variant: what must come before is told by dependencies, sessions or time. */
+/** Summaries that apply to every variant: "must come before" covers dependencies, session order and real time. */
 const sentences: Readonly<Record<string, string>> = {
   G0: 'dirty writes: transactions overwrote each other in a cycle',
   G1c: "circular information flow: transactions saw or overwrote each other's writes in a cycle",
@@ -43,7 +43,7 @@ const patterns: Readonly<Record<string, (side: 'transaction' | 'session') => str
   'write-skew': (side) => `write skew: each ${side} read what the other one overwrote`,
 }
 
-/** Names that people know from Berenson et al. and Adya, or what it is in few words. */
+/** The names used by Berenson et al. and Adya, or else a short description. */
 const known: Readonly<Partial<Record<AnomalyName, string>>> = {
   G0: 'dirty writes',
   G1c: 'circular information flow',

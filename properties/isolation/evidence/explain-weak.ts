@@ -1,4 +1,4 @@
-/** Why a level that is decided by forced orders of writes does not hold, in words. */
+/** Explains violations of the weak levels, which are decided by saturating the graph with forced write orders. */
 import type { Facts } from '../facts.ts'
 import type { IsolationLevel } from '../level.ts'
 import type { ForcedOrder, WeakDecision } from '../weak-levels/decision.ts'
@@ -10,7 +10,7 @@ import { lastVersion } from './explain-steps.ts'
 import { keyText, versionText } from './explain-words.ts'
 import { Cast } from './transaction-labels.ts'
 
-/** The story of a level that is violated, by the facts that it was decided on. */
+/** Explains the violation of a weak level. `facts` must be those that the decision was based on. */
 export function storyOfWeak(level: IsolationLevel, decision: Extract<WeakDecision, { readonly holds: false }>, facts: Facts): Story {
   const title = `${level} is violated`
   if (decision.proof === 'reads') {
@@ -26,7 +26,7 @@ export function storyOfWeak(level: IsolationLevel, decision: Extract<WeakDecisio
   })
 }
 
-/** The reader saw the later write although the level made the earlier one visible to it. */
+/** Justifies a forced order: the level makes the write of `before` visible to the reader, which observed the write of `after`. */
 function forcedText(scene: Scene, { before, after, key, reader, because }: ForcedOrder): string {
   const { cast, facts } = scene
   const { table } = facts

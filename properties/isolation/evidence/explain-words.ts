@@ -1,25 +1,25 @@
-/** Values, steps and places of transactions in words; nothing in them drives the reader's terminal. */
+/** Formats keys, values and steps for explanations. Control characters are escaped, so the output is safe for a terminal. */
 import { getOrMake } from '../../../core/get-or-make.ts'
 import { shortenedApart } from '../../../core/shortened.ts'
 import { showValue, type Value } from '../../../core/value.ts'
 import { appendStep, initialVersion, readListStep, type TransactionTable, unknownVersion, writeStep } from '../table/transaction-table.ts'
 
-/** Characters of a value at most. */
+/** The default maximum width of a value, in characters. */
 const valueWidth = 30
 
-/** Elements of a list that are shown without leaving any out. */
+/** Lists up to this length are shown in full. */
 const wholeListMax = 8
 
 export function said(value: Value, width: number = valueWidth): string {
   return printable(showValue(value, width))
 }
 
-/** Control, direction and invisible characters are escaped. */
+/** Escapes control, bidirectional and invisible characters. */
 function printable(text: string): string {
   return text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, (character) => `\\u{${(character.codePointAt(0) ?? 0).toString(16)}}`)
 }
 
-/** Of each table, its keys as they are told apart. */
+/** Caches the key labels of each table, shortened so that they remain distinct. */
 const keyTexts = new WeakMap<TransactionTable, readonly string[]>()
 
 export function keyText(table: TransactionTable, key: number): string {
@@ -34,7 +34,7 @@ export function versionText({ versions }: TransactionTable, version: number, wid
   return said(versions.value(version), width)
 }
 
-/** A list: of a long one its first and last elements, and those that matter. */
+/** Formats a list. A long one is reduced to its first element, its last two, and those for which `matters` returns true. */
 export function listText(table: TransactionTable, list: number, matters: (version: number) => boolean): string {
   const elements = table.lists.elements(list)
   const isShown = (i: number): boolean =>
@@ -42,7 +42,7 @@ export function listText(table: TransactionTable, list: number, matters: (versio
   return `[${withGaps(elements, { isShown, show: (version) => versionText(table, version), gap: '…' }).join(' ')}]`
 }
 
-/** What a read returned. */
+/** Formats the result of a read. */
 export function resultText(table: TransactionTable, step: number, matters: (version: number) => boolean): string {
   const version = table.version[step] as number
   if (table.kind[step] === readListStep) return listText(table, version, matters)
@@ -50,7 +50,7 @@ export function resultText(table: TransactionTable, step: number, matters: (vers
   return version === unknownVersion ? '?' : versionText(table, version)
 }
 
-/** A step with its whole key and value, up to so many characters of each. */
+/** Formats a step without omitting list elements. The key and each value are limited to `width` characters. */
 export function wholeStepText(table: TransactionTable, step: number, width: number): string {
   const kind = table.kind[step]
   const version = table.version[step] as number
@@ -60,7 +60,7 @@ export function wholeStepText(table: TransactionTable, step: number, width: numb
   return `${name} ${said(table.keys[table.key[step] as number] as Value, width)} ${value}`
 }
 
-/** A step, such as `append x 4` or `read y [1 2]`. */
+/** Formats a step, such as `append x 4` or `read y [1 2]`. */
 export function stepText(table: TransactionTable, step: number, matters: (version: number) => boolean): string {
   const key = keyText(table, table.key[step] as number)
   const kind = table.kind[step]
@@ -69,7 +69,7 @@ export function stepText(table: TransactionTable, step: number, matters: (versio
   return `read ${key} ${resultText(table, step, matters)}`
 }
 
-/** Those that are shown, with a gap for each run of others. */
+/** Maps the items selected by `isShown`, and replaces each run of other items with one `gap`. */
 export function withGaps<T, R>(
   all: ArrayLike<T>,
   { isShown, show, gap }: { readonly isShown: (index: number) => boolean; readonly show: (one: T) => R; readonly gap: R },

@@ -1,6 +1,6 @@
 /**
- * Evidence that a person can follow: a proof in words that transactions contradict each other, in the manner of Elle (Kingsbury and
- * Alvaro, VLDB 2020). All reasons are found again in the steps of the transactions themselves.
+ * Builds human-readable proofs of violations, in the style of Elle (Kingsbury and Alvaro, VLDB 2020). Each justification is reconstructed
+ * from the steps of the transactions involved.
  */
 import type { Anomaly, CycleStep } from '../anomaly.ts'
 import type { Facts } from '../facts.ts'
@@ -11,35 +11,43 @@ import type { Scene } from './explain-orders.ts'
 import { titleOf } from './explain-titles.ts'
 import { Cast } from './transaction-labels.ts'
 
-/** A proof in words. */
+/** A human-readable proof of an anomaly or of a level's violation. */
 export interface Explanation {
-  /** Such as `G-single (read skew)`. */
+  /** For example, `G-single (read skew)`. */
   readonly title: string
-  /** Who appears: `T1 = process 3, events 4 and 9: append x 4, read y [1 2]`. Steps that do not matter may be left out, as `…`. */
+  /** The legend, with lines such as `T1 = process 3, events 4 and 9: append x 4, read y [1 2]`. Irrelevant steps may be elided as `…`. */
   readonly lets: readonly string[]
-  /** Sentences; those of a case within a proof by cases are indented by two spaces for each case that they are in. */
+  /** The sentences of the proof, indented by two spaces per enclosing case. */
   readonly because: readonly string[]
   readonly conclusion: string
 }
 
-/** An explanation with what it is made of: what pictures, documents and sub-histories are drawn up from, so that all use the same names. */
+/**
+ * An explanation together with its source data. Diagrams, JSON documents and sub-histories are all derived from it, so they share labels.
+ */
 export interface Story {
-  /** The anomaly, or the level that is violated. */
+  /** The name of the anomaly or of the violated level. */
   readonly name: string
   readonly explanation: Explanation
   readonly facts: Facts
-  /** The transactions that it speaks of, under their names. */
+  /** The transactions that the explanation mentions, and their labels. */
   readonly cast: Cast
-  /** The dependencies that contradict each other, with their reasons; none where no cycle is needed to see what is wrong. */
+  /** The edges of the proof, with their justifications. Empty for a non-cycle anomaly. */
   readonly edges: readonly ReasonedEdge[]
 }
 
-/** Explains an anomaly by the facts that it was found in. */
+/**
+ * Explains an anomaly. `facts` must be those in which it was found.
+ *
+ * @example
+ * const { anomalies, facts } = judgeIsolation(table, { anomalies: true })
+ * for (const anomaly of anomalies) console.log(explanationText(explainAnomaly(anomaly, facts)).join('\n'))
+ */
 export function explainAnomaly(anomaly: Anomaly, facts: Facts): Explanation {
   return storyOf(anomaly, facts).explanation
 }
 
-/** The story of an anomaly: T1 is the first of its transactions, and so on; others that prove something follow. */
+/** Explains an anomaly. Its transactions are labelled T1, T2 and so on, followed by any others that the proof mentions. */
 export function storyOf(anomaly: Anomaly, facts: Facts): Story {
   const { name, cycle, transactions } = anomaly
   if (cycle !== undefined) return storyOfCycle({ name, title: titleOf(name), cycle }, facts)
@@ -50,13 +58,16 @@ export function storyOf(anomaly: Anomaly, facts: Facts): Story {
 }
 
 export interface ForbiddenCycle {
-  /** The anomaly, or the level that is violated. */
+  /** The name of the anomaly or of the violated level. */
   readonly name: string
   readonly title: string
   readonly cycle: readonly CycleStep[]
 }
 
-/** @param argued why orders of writes that no read shows are as they are; see `Scene` */
+/**
+ * Explains a forbidden cycle.
+ * @param argued creates the callback that justifies write orders which no read reveals
+ */
 export function storyOfCycle({ name, title, cycle }: ForbiddenCycle, facts: Facts, argued?: (cast: Cast) => Scene['argued']): Story {
   const cast = new Cast(
     facts.table,
@@ -72,18 +83,18 @@ export interface StoryParts {
   readonly title: string
   readonly scene: Scene
   readonly edges: readonly ReasonedEdge[]
-  /** The last one is the conclusion. */
+  /** The sentences of the proof. The last one is the conclusion. */
   readonly sentences: readonly string[]
 }
 
-/** Adds who took effect though nobody saw it, and then who all are. */
+/** Assembles an explanation, adding the legend and the reasons why its indeterminate transactions must have committed. */
 export function storyFrom({ name, title, scene, edges, sentences }: StoryParts): Story {
   const { facts, cast } = scene
   const because = [...effectSentences(scene), ...sentences.slice(0, -1)]
   return { name, facts, cast, edges, explanation: { title, lets: cast.lets(), because, conclusion: sentences.at(-1) ?? '' } }
 }
 
-/** Plain lines of at most so many characters, but for words that are longer. */
+/** Formats an explanation as lines of at most `width` characters. Longer words are not broken. */
 export function explanationText({ title, lets, because, conclusion }: Explanation, width = 100): string[] {
   const body = conclusion === '' ? because : [...because, conclusion]
   return [
@@ -95,7 +106,7 @@ export function explanationText({ title, lets, because, conclusion }: Explanatio
   ]
 }
 
-/** Lines that go on are indented by four more than the first. */
+/** Wraps a line at spaces, indenting continuation lines by four more columns. */
 function wrapped(line: string, width: number): string[] {
   const text = line.trimStart()
   const indent = ' '.repeat(line.length - text.length)

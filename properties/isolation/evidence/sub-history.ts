@@ -1,4 +1,4 @@
-/** The transactions that prove something as a history by themselves, which can be saved and judged again. */
+/** Extracts the transactions of a proof as a standalone history, which can be saved and checked again. */
 import type { Value } from '../../../core/value.ts'
 import type { HistoryEvent } from '../../history.ts'
 import { transactionOf } from '../table/table-builder.ts'
@@ -7,11 +7,15 @@ import { isRecorded } from '../table/transaction-table.ts'
 import type { Story } from './explain.ts'
 
 /**
- * The events of the transactions of a story, in Jepsen's shape: `invoke` and `ok` or `fail` of `txn`, with `[[f key value] ...]`.
- * One of unknown outcome has no completion but an `info` after all other events, if it is known what it read. Events keep their positions
- * where the history says them; else transactions follow one another, and real time means nothing. One without a process gets its own,
- * called by its name in the story; so does one of unknown outcome whose process went on. Reads of which nobody knows what they returned
- * are left out of what committed. Transactions that wrote what others read may be missing: judge it with what nothing wrote ignored.
+ * Returns the events of a proof's transactions in Jepsen's format: `invoke`, then `ok` or `fail`, with `f: 'txn'` and `[[f key value]
+ * ...]`.
+ *
+ * - An indeterminate transaction has no completion, except for a trailing `info` event if any of its read results are known.
+ * - Events keep their original indices if all have distinct ones. Otherwise transactions run serially and real-time order is meaningless.
+ * - A transaction gets a fresh process, named after its label, if it had none, or if it is indeterminate and its process continued.
+ * - Committed transactions omit reads with unknown results.
+ *
+ * The writers of some observed values may be missing, so check the result with `neverWritten: 'ignored'`.
  */
 export function subHistory({ facts, cast }: Story): HistoryEvent<Value>[] {
   const { table } = facts
@@ -19,7 +23,7 @@ export function subHistory({ facts, cast }: Story): HistoryEvent<Value>[] {
   const numbers = cast.transactions.filter((number) => isRecorded(table, number)).sort((a, b) => a - b)
   const all = numbers.map((number): Named => {
     const transaction = transactionOf(table, number)
-    // After a crash a process does nothing more.
+    // In Jepsen's format, a process issues no operations after an indeterminate one.
     const isFollowed = numbers.some((later) => later > number && table.session[later] === table.session[number])
     const process = transaction.status === 'unknown' && isFollowed ? null : transaction.process
     return { ...transaction, process: process ?? freeName(cast.name(number), taken) }

@@ -1,19 +1,20 @@
-/** Who appears in an explanation: transactions under short names, in the order in which they are first spoken of. */
+/** Labels the transactions of an explanation T1, T2 and so on, in order of first mention. */
 import { getOrMake } from '../../../core/get-or-make.ts'
 import { processName } from '../../operation-text.ts'
 import { aborted, isRecorded, type TransactionTable, unknownOutcome } from '../table/transaction-table.ts'
 import { stepText, withGaps } from './explain-words.ts'
 
-/** Steps of a transaction that are shown without leaving any out. */
+/** Transactions with up to this many steps are shown in full. */
 const wholeTransactionMax = 6
 
 export interface ShownStep {
-  /** A step of the table; -1: some that do not matter, left out. */
+  /** The step index, or -1 for a run of elided steps. */
   readonly step: number
-  /** Such as `append x 4`. */
+  /** For example, `append x 4`. */
   readonly text: string
 }
 
+/** Tracks the transactions that an explanation mentions and the steps that it depends on. */
 export class Cast {
   readonly table: TransactionTable
   readonly #names = new Map<number, string>()
@@ -24,7 +25,7 @@ export class Cast {
     for (const transaction of transactions) this.name(transaction)
   }
 
-  /** Its name, such as `T1`; from now on it is one of the cast. */
+  /** Returns a transaction's label, such as `T1`, assigning the next one on first use. */
   name(transaction: number): string {
     return getOrMake(this.#names, transaction, () => `T${this.#names.size + 1}`)
   }
@@ -37,12 +38,12 @@ export class Cast {
     return [...this.#names.keys()]
   }
 
-  /** Steps that what is said rests on: they are shown however long their transactions are. */
+  /** Marks steps as relevant to the proof, so that they are never elided. Ignores -1. */
   show(...steps: readonly number[]): void {
     for (const step of steps) if (step !== -1) this.#steps.add(step)
   }
 
-  /** Who each of them is, such as `T1 = process 3, events 4 and 9: append x 4, read y [1 2]`. */
+  /** Returns one legend line per transaction, such as `T1 = process 3, events 4 and 9: append x 4, read y [1 2]`. */
   lets(): string[] {
     return this.transactions.map((transaction) => {
       const steps = this.steps(transaction).map(({ text }) => text)
@@ -50,7 +51,7 @@ export class Cast {
     })
   }
 
-  /** The steps of a transaction as they are shown. */
+  /** Returns a transaction's steps for display. In a long transaction, unmarked steps are elided. */
   steps(transaction: number): ShownStep[] {
     const { stepsFrom } = this.table
     const from = stepsFrom[transaction] as number
@@ -68,7 +69,9 @@ export class Cast {
   }
 }
 
-/** Where a transaction is in the history; without events, its number in its session, from 1. */
+/**
+ * Describes a transaction's location in the history by process and event indices or, without events, by its 1-based number in its session.
+ */
 export function transactionText(table: TransactionTable, transaction: number): string {
   if (!isRecorded(table, transaction)) return 'not recorded'
   const session = table.session[transaction] as number

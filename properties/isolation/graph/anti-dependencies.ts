@@ -1,14 +1,16 @@
 /**
- * Anti-dependencies, from each read to the next write only. What has no place in the order of a key comes after all that has one. Where many
- * have read the last of these (or what was there before the history), and many writes have no place, readers lead into a row of gates, one
- * for each such write, and each gate leads to its writer and to the next gate. A second row runs backwards: a reader that is one of the
- * writers enters both beside its own write.
+ * Adds rw edges from each read to the next write of its key.
+ *
+ * Unordered writes follow all ordered ones, so a reader of the last ordered version (or of the initial version, if none is ordered) has an
+ * rw edge to every unordered writer. If that would take too many edges, the readers instead lead into a chain of helper nodes, called
+ * gates. Gate i leads to writer i and to gate i + 1. A second chain runs backwards, so that a reader that is itself a writer can enter both
+ * chains on either side of its own gate and avoid a self-loop.
  */
 import { rw } from '../edge.ts'
 import { type Facts, initialSlot } from '../facts.ts'
 import { type BareCsr, BareEdgeList, type EdgeList } from './edge-list.ts'
 
-/** @returns how many nodes there are then */
+/** Adds the rw edges, numbering new helper nodes from `nodes`. Returns the new node count. */
 export function addAntiDependencies(facts: Facts, edges: Pick<EdgeList, 'add'>, nodes: number): number {
   const { slotsFrom, writer, place } = facts
   const readers = addToPlaced(facts, edges)
@@ -28,7 +30,7 @@ export function addAntiDependencies(facts: Facts, edges: Pick<EdgeList, 'add'>, 
   return all
 }
 
-/** Adds those to writes with a place; returns from each key to the transactions whose reads only writes without a place follow. */
+/** Adds the rw edges to ordered writes. Returns, per key, the readers whose version is followed only by unordered writes. */
 function addToPlaced({ table, slotsFrom, writer, place, readsFrom, readSlot, readKey }: Facts, edges: Pick<EdgeList, 'add'>): BareCsr {
   const open = new BareEdgeList()
   for (let reader = 0; reader < table.count; reader++) {

@@ -1,25 +1,28 @@
 /**
- * Reachability in a graph without cycles, from some of its nodes to all: those nodes are covered with chains, each a walk in the graph,
- * and of each node it is known how far along each chain there are nodes that reach it (Jagadish, A compression technique to materialize
- * transitive closure, TODS 1990). Sessions make few long chains. Where it would take many, each node is a chain of its own, and a bit
- * says whether it reaches. Where that is too much at once, it is worked out for some of the chains at a time.
+ * A reachability index for a DAG, by chain decomposition (Jagadish, A compression technique to materialize transitive closure, TODS 1990).
+ *
+ * The source nodes are covered by chains, each a path in the graph. Every node gets a vector clock that holds, per chain, the last position
+ * that reaches it. Sessions yield few long chains. If there would be many chains, each source becomes its own chain and the clocks become
+ * bitsets. If the clocks exceed the memory limit, they are computed for a range of chains at a time.
  */
 import type { Budget } from '../../../core/budget.ts'
 import type { BareCsr } from './edge-list.ts'
 
+/** A decomposition of a DAG's source nodes into disjoint paths. */
 export interface Chains {
   readonly count: number
-  /** Of each node: its chain, -1 if it has none, and how far along it is. */
+  /** Per node: its chain (-1 if none) and its position in that chain. */
   readonly chain: Int32Array
   readonly position: Int32Array
-  /** Each has one node. */
+  /** Whether every chain is a single node, so that clocks are bitsets. */
   readonly areSingle: boolean
 }
 
 /**
+ * Greedily covers the source nodes with chains.
  * @param order a topological order of the nodes
- * @param isSource which nodes must be in chains
- * @param successor of each node the one that follows it in its chain where that is known before, or -1: an arc must lead there
+ * @param isSource per node, 1 if it must be in a chain
+ * @param successor per node, a predetermined next node in its chain, or -1. The graph must have that edge.
  */
 export function chainsOf({ nodes, from, to }: BareCsr, order: Int32Array, isSource: Uint8Array, successor: Int32Array): Chains {
   const chain = new Int32Array(nodes).fill(-1)
@@ -46,7 +49,7 @@ export function chainsOf({ nodes, from, to }: BareCsr, order: Int32Array, isSour
   return { count: single, chain, position: position.fill(0), areSingle: true }
 }
 
-/** The graph turned round, the arcs to each node from the latest in the order first. */
+/** Returns the reversed graph, with each node's predecessors in descending topological order. */
 export function latestFirst({ nodes, from, to }: BareCsr, order: Int32Array): BareCsr {
   const into = new Int32Array(nodes + 1)
   for (let arc = 0; arc < to.length; arc++) into[(to[arc] as number) + 1] = (into[(to[arc] as number) + 1] as number) + 1
@@ -60,7 +63,7 @@ export function latestFirst({ nodes, from, to }: BareCsr, order: Int32Array): Ba
   return { nodes, from: into, to: tails }
 }
 
-/** Keeps only chains with a source. */
+/** Drops the chains that contain no source and renumbers the rest in place. Returns their count. */
 function renumbered(chain: Int32Array, isSource: Uint8Array, count: number): number {
   const number = new Int32Array(count).fill(-1)
   let used = 0
@@ -71,16 +74,16 @@ function renumbered(chain: Int32Array, isSource: Uint8Array, count: number): num
   return used
 }
 
-/** What reaches which node, of the nodes in some of the chains. */
+/** Vector clocks that answer reachability queries from the chains in the range [`first`, `first + width`). */
 export class Clocks {
   readonly first: number
   readonly width: number
   readonly #chains: Chains
-  /** Of each node: a number for each chain, one more than how far along it is; or a word for 32 of them. 0: none. */
+  /** The words per clock. A word holds one chain's last reaching position plus one (0 if none) or, for single-node chains, 32 bits. */
   readonly #words: number
   readonly #far: Int32Array
 
-  /** How many chains can be worked out at a time in so many bytes; all, or a multiple of 32. */
+  /** Returns the number of chains whose clocks fit in `bytes`, at least one word's worth. */
   static width({ count, areSingle }: Chains, nodes: number, bytes: number): number {
     const numbers = Math.max(1, Math.floor(bytes / 4 / nodes))
     return Math.min(count, areSingle ? 32 * numbers : numbers)
@@ -90,7 +93,7 @@ export class Clocks {
     return 4 * nodes * (areSingle ? (width + 31) >> 5 : width)
   }
 
-  /** @param memory as much as for `width`, all zeros */
+  /** @param memory a zeroed array of at least `Clocks.bytes` bytes */
   constructor(chains: Chains, first: number, width: number, memory: Int32Array) {
     this.#chains = chains
     this.first = first
@@ -100,9 +103,9 @@ export class Clocks {
   }
 
   /**
-   * @param predecessors the arcs to each node, from the latest in the order first, so that most are passed over: what leads there by way
-   * of a later one is known then
-   * @param order the nodes in topological order, or some that follow one another there: of others nothing is known
+   * Computes the clocks of the nodes in `order`.
+   * @param predecessors in descending topological order, so that most can be skipped as already covered by a later one
+   * @param order a topological order, or a contiguous slice of one. Paths through other nodes are ignored.
    * @throws LimitReached
    */
   fill({ from, to }: BareCsr, order: Int32Array, budget: Budget): void {
@@ -130,24 +133,24 @@ export class Clocks {
     }
   }
 
-  /** Makes the memory what it was, after the same nodes were filled in. */
+  /** Zeroes the clocks that `fill` computed for the same `order`. */
   clear(order: Int32Array): void {
     for (const node of order) this.#far.fill(0, node * this.#words, (node + 1) * this.#words)
   }
 
-  /** How far along a chain there is a node that reaches this one, itself included; -1: none does. */
+  /** Returns the last position in `chain` that reaches `node`, counting the node itself, or -1 if there is none. */
   far(node: number, chain: number): number {
     const own = chain - this.first
     if (!this.#chains.areSingle) return (this.#far[node * this.#words + own] as number) - 1
     return (((this.#far[node * this.#words + (own >> 5)] as number) >> (own & 31)) & 1) - 1
   }
 
-  /** Whether it is one of the chains that these are clocks of. */
+  /** Returns whether these clocks cover the chain. */
   has(chain: number): boolean {
     return chain >= this.first && chain < this.first + this.width
   }
 
-  /** Whether the one node is known to reach the other: false also where it is in none of these chains. */
+  /** Returns whether `node` reaches `other`. Returns false if these clocks do not cover the chain of `node`. */
   reaches(node: number, other: number): boolean {
     const chain = this.#chains.chain[node] as number
     return this.has(chain) && this.far(other, chain) >= (this.#chains.position[node] as number)

@@ -1,18 +1,18 @@
 /**
- * The orders that clients know, of transactions that took effect: those of a session come one after another, and in real time whatever ended
- * comes before what began later. One whose outcome is unknown has no end (`TransactionTable`): it may take effect at any later time.
+ * Session order and real-time order over the transactions that took effect. An indeterminate transaction has no end time, because it may
+ * take effect at any later point (see `TransactionTable`).
  */
 import { rt, so } from '../edge.ts'
 import type { Facts } from '../facts.ts'
 import type { LevelOrder } from '../level.ts'
 import { type Groups, grouped } from './groups.ts'
 
-/** A mask of `so` and `rt`: the edges that an order adds. Where the history says nothing of times, real-time order is session order. */
+/** Returns the mask of `so` and `rt` edges that an order adds. If the history has no times, real-time order reduces to session order. */
 export function kindsOfOrder(order: LevelOrder, { table }: Facts): number {
   return (order === 'none' ? 0 : so) | (order === 'real-time' && table.hasTimes ? rt : 0)
 }
 
-/** The transactions of each session, in session order. */
+/** Groups the transactions by session, in session order. */
 export function sessionsOf({ table, happened }: Facts): Groups {
   return grouped(
     table.session.map((session, t) => (happened[t] === 1 ? session : -1)),
@@ -21,8 +21,8 @@ export function sessionsOf({ table, happened }: Facts): Groups {
 }
 
 /**
- * Of each transaction the last one before it in its session; -1: there is none.
- * @param counts which of them are looked for; by default all
+ * Returns each transaction's predecessor in its session, or -1.
+ * @param counts selects the transactions that can be predecessors; defaults to all
  */
 export function previousInSession({ table, happened }: Facts, counts: (transaction: number) => boolean = () => true): Int32Array {
   const previous = new Int32Array(table.count).fill(-1)
@@ -36,14 +36,17 @@ export function previousInSession({ table, happened }: Facts, counts: (transacti
   return previous
 }
 
-/** Of each transaction the next one in its session; -1: there is none. */
+/** Returns each transaction's successor in its session, or -1. */
 export function successorsInSessions(facts: Facts): Int32Array {
   const next = new Int32Array(facts.table.count).fill(-1)
   for (const [t, previous] of previousInSession(facts).entries()) if (previous !== -1) next[previous] = t
   return next
 }
 
-/** Of each transaction one that began after it had ended, each once, or -1: as few remain without one as were ever open at once. */
+/**
+ * Links transactions into real-time chains. Returns, per transaction, a distinct successor that began after it ended, or -1. The number of
+ * chains equals the peak number of concurrent transactions.
+ */
 export function successorsInTime(facts: Facts): Int32Array {
   const next = new Int32Array(facts.table.count).fill(-1)
   const ends = byPosition(facts, facts.table.ended)
@@ -57,10 +60,13 @@ export function successorsInTime(facts: Facts): Int32Array {
   return next
 }
 
-/** Real time, as far as it orders transactions: a moment is the beginning of one, if another has ended since the moment before. */
+/**
+ * A linear-size encoding of real-time order. A new moment starts when a transaction begins and another has ended since the previous moment.
+ * A precedes B exactly if both have moments and `afterEnd[A] <= untilBegin[B]`.
+ */
 export interface Moments {
   readonly count: number
-  /** Of each transaction: the first moment after its end, and the last one up to its beginning; or -1. */
+  /** Per transaction: the first moment after its end, and the last moment at or before its start. -1 if there is none. */
   readonly afterEnd: Int32Array
   readonly untilBegin: Int32Array
 }
@@ -81,28 +87,28 @@ export function momentsOf(facts: Facts): Moments {
   return { count, afterEnd, untilBegin }
 }
 
-/** Whether one transaction ended before another began. */
+/** Returns whether `transaction` ended before `other` began. */
 export function endedBefore({ table }: Facts, transaction: number, other: number): boolean {
   const end = table.ended[transaction] as number
   return end !== -1 && end < (table.began[other] as number)
 }
 
-/** By which of some orders one transaction comes before another: `so` or `rt`; 0: by none of them. */
+/** Returns the order in the mask `kinds` by which `transaction` precedes `other`, preferring `so` to `rt`, or 0 if there is none. */
 export function orderBetween(facts: Facts, kinds: number, transaction: number, other: number): typeof so | typeof rt | 0 {
   const { session } = facts.table
   if (kinds & so && transaction < other && session[transaction] !== -1 && session[transaction] === session[other]) return so
   return kinds & rt && endedBefore(facts, transaction, other) ? rt : 0
 }
 
-/** The transactions with a position, in order of it. */
+/** Returns the transactions that took effect and have a position (not -1), sorted by position. */
 export function byPosition({ table, happened }: Facts, position: Int32Array): Int32Array {
   const { count } = table
   const known = position.map((at, t) => (happened[t] === 1 ? at : -1))
   let last = -1
   for (let t = 0; t < count; t++) if ((known[t] as number) > last) last = known[t] as number
-  // Positions of events are dense, which makes a counting sort the fastest; times are not.
+  // Event indices are dense, so a counting sort is fastest. Timestamps are not.
   if (last < 16 * count) return grouped(known, last + 1).members
-  // One number each, which is exact up to four million transactions with any times, sorts faster than a comparison of two.
+  // Sorting packed (position, transaction) numbers is faster than using a comparator, and exact for up to four million transactions.
   const ranks = Float64Array.from(known, (at, t) => at * count + t).filter((rank) => rank >= 0)
   return Int32Array.from(ranks.sort(), (rank) => rank % count)
 }

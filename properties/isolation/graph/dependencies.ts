@@ -1,11 +1,13 @@
 /**
- * The dependencies of the transactions that took effect (Adya 1999, section 3.1: the direct serialization graph), those of some kinds. The
- * edges are between neighbours: of writes of a key and of transactions of a session from each only to the next, since paths give the rest.
- * Size and time are linear in the history but for sorting, which takes helper nodes. Real time goes by a row of them, the moments
- * (client-order.ts): a transaction that ended leads to the next moment, each moment to the one after it and to what begins before that.
+ * Generates the edges of the direct serialization graph (Adya 1999, section 3.1) over the transactions that took effect.
  *
- * Edges into, between and out of helper nodes have the kind and the key of what they stand for: whoever goes from one transaction to
- * another through helper nodes has followed one dependency, and every mask of kinds selects all or nothing of it.
+ * Apart from sorting, size and time are linear in the history. Version order and session order contribute edges only between neighbours,
+ * since paths imply the rest. Dense relations go through helper nodes. Real-time order uses a chain of moments (client-order.ts): a
+ * transaction leads to the first moment after its end, and a moment leads to the next moment and to the transactions that begin before that
+ * one.
+ *
+ * Every edge that touches a helper node has the kind and key of the dependency that it encodes. A path between two transactions through
+ * helper nodes is therefore one dependency, and a kind mask selects either all of it or none.
  */
 import { rt, rw, so, wr, ww } from '../edge.ts'
 import { type Facts, initialSlot } from '../facts.ts'
@@ -13,12 +15,12 @@ import { addAntiDependencies } from './anti-dependencies.ts'
 import { momentsOf, previousInSession } from './client-order.ts'
 import type { EdgeList } from './edge-list.ts'
 
-/** A list of edges, which may have no use for kinds and keys. */
+/** An edge sink, which may ignore kinds and keys. */
 type Edges = Pick<EdgeList, 'add'>
 
 /**
- * @param kinds a mask of edge kinds
- * @returns how many nodes there are: the transactions, and after them helpers
+ * Adds the dependencies whose kind is in the mask `kinds`.
+ * @returns the node count: transactions first, then helper nodes
  */
 export function addDependencies(facts: Facts, kinds: number, edges: Edges): number {
   let nodes = facts.table.count
@@ -44,7 +46,7 @@ export function addExtra({ extra }: Facts, kinds: number, edges: Edges): void {
   for (const { from, to, kind, key } of extra) if (kind & kinds && from !== to) edges.add(from, to, kind, key)
 }
 
-/** From each write to the next one of its key, and from the last of those with a place to each without. */
+/** Adds ww edges between consecutive ordered writes of a key, and from the last ordered write to every unordered one. */
 function addWrites({ slotsFrom, writer, place }: Facts, edges: Edges): void {
   for (let key = 0; key + 1 < slotsFrom.length; key++) {
     const end = slotsFrom[key + 1] as number
@@ -62,7 +64,7 @@ function addSessions(facts: Facts, edges: Edges): void {
   for (let t = 0; t < previous.length; t++) if (previous[t] !== -1) edges.add(previous[t] as number, t, so, -1)
 }
 
-/** @returns how many nodes there are then */
+/** Adds the rt edges, numbering the moments from `nodes`. Returns the new node count. */
 function addMoments(facts: Facts, edges: Edges, nodes: number): number {
   const { count, afterEnd, untilBegin } = momentsOf(facts)
   for (let moment = 1; moment < count; moment++) edges.add(nodes + moment - 1, nodes + moment, rt, -1)

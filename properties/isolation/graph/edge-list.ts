@@ -1,33 +1,34 @@
 /**
- * Lists of edges, and the directed graphs that they make, in compressed rows: the edges of a node are together, in the order in which they
- * were added. Ten million edges with their kinds and keys are 90 MB; graphs that only reachability is asked of go without (40 MB).
+ * Edge lists and directed graphs in compressed sparse row (CSR) form. Each node's edges are contiguous, in insertion order. Ten million
+ * edges take 90 MB with kinds and keys, or 40 MB without, which is enough for reachability.
  */
 import { extended } from '../../../core/growing-array.ts'
 import { invariant } from '../../../core/invariant.ts'
 import { boundsOf } from './groups.ts'
 
-/** A graph of which only the shape is known. */
+/** A CSR graph without edge labels. */
 export interface BareCsr {
-  /** How many nodes; they are numbered from 0. */
+  /** The number of nodes, which are numbered from 0. */
   readonly nodes: number
-  /** `nodes + 1` bounds: the edges of a node are those from `from[node]` to before `from[node + 1]`. */
+  /** `nodes + 1` row offsets. A node's edges are the range [`from[node]`, `from[node + 1]`). */
   readonly from: Int32Array
-  /** Of each edge: the node that it leads to. */
+  /** Per edge: its target. */
   readonly to: Int32Array
 }
 
+/** A CSR graph whose edges have a dependency kind and a key. */
 export interface Csr extends BareCsr {
-  /** Of each edge: its kind (edge.ts). */
+  /** Per edge: its kind (edge.ts). */
   readonly kind: Uint8Array
-  /** Of each edge: the key that proves it, or -1. */
+  /** Per edge: its key, or -1. */
   readonly key: Int32Array
 }
 
-/** Edges in any order, duplicates and loops included. */
+/** A growable list of unlabelled edges. Duplicates and self-loops are allowed. */
 export class BareEdgeList {
-  /** Those behind it are forgotten when it is lowered. */
+  /** The number of edges. Lower it to discard the most recent ones. */
   length = 0
-  /** The ends of the first `length` edges. */
+  /** The sources and targets. Only the first `length` entries are valid. */
   from: Int32Array
   to: Int32Array
 
@@ -55,13 +56,13 @@ export class BareEdgeList {
     return csrOf(this.from, this.to, this.length, nodes)
   }
 
-  /** With every edge turned round. */
+  /** Builds the graph with every edge reversed. */
   toReversedCsr(nodes: number): BareCsr {
     return csrOf(this.to, this.from, this.length, nodes)
   }
 }
 
-/** Edges with kinds and keys. */
+/** A growable list of edges with kinds and keys. */
 export class EdgeList {
   readonly #ends: BareEdgeList
   #kind: Uint8Array

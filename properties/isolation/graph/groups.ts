@@ -1,11 +1,14 @@
-/** Things of each group together, in order of their numbers: a counting sort. */
+/** Item indices bucketed by group, in ascending order within each group. */
 export interface Groups {
-  /** Bounds: the members of a group are those from `from[group]` to before `from[group + 1]`. */
+  /** A group's items are the range [`from[group]`, `from[group + 1]`) of `members`. */
   readonly from: Int32Array
   readonly members: Int32Array
 }
 
-/** @param groupOf of each thing: its group; -1: it has none */
+/**
+ * Buckets items by counting sort.
+ * @param groupOf per item, its group, or -1 to omit it
+ */
 export function grouped(groupOf: Int32Array, groups: number): Groups {
   const from = boundsOf(groupOf, groups)
   const next = from.slice()
@@ -14,11 +17,11 @@ export function grouped(groupOf: Int32Array, groups: number): Groups {
   return { from, members }
 }
 
-/** Where each group begins if things are put in order of their groups, and where the last one ends. */
+/** Returns the start offset of each group in sorted order, followed by the end offset of the last. */
 export function boundsOf(groupOf: Int32Array, groups: number): Int32Array {
   const from = new Int32Array(groups + 1)
   for (let i = 0; i < groupOf.length; i++) (from[(groupOf[i] as number) + 1] as number)++
-  // What has no group was counted at the bound of the first one.
+  // Items without a group were counted at index 0.
   from[0] = 0
   for (let group = 0; group < groups; group++) from[group + 1] = (from[group] as number) + (from[group + 1] as number)
   return from

@@ -2,8 +2,8 @@ import { type Facts, initialSlot } from '../facts.ts'
 import { type BareCsr, BareEdgeList } from './edge-list.ts'
 
 /**
- * Edges from each slot, and after the slots from each key as it was before the history, to the transactions that read that: others than its
- * writer, each once, in order of their numbers.
+ * Returns a graph from each version to its readers. Row `slot` is that slot's version, and row `slots + key` is the key's initial version.
+ * Each row is ascending, has no duplicates, and excludes the version's writer.
  */
 export function readersOf({
   slots,

@@ -1,14 +1,14 @@
 /**
- * The strong components of a graph, by the one-pass algorithm of Pearce (A space-efficient algorithm for finding strongly connected
- * components, IPL 116, 2016), which needs three arrays and no recursion.
+ * Strongly connected components by Pearce's one-pass algorithm, without recursion (A space-efficient algorithm for finding strongly
+ * connected components, IPL 116, 2016).
  */
 import type { BareCsr, Csr } from './edge-list.ts'
 import { type Groups, grouped } from './groups.ts'
 
 export class StrongComponents {
-  /** How many. */
+  /** The number of components. */
   readonly count: number
-  /** Of each node: its component. They are in reverse topological order: an edge never leads to a component with a higher number. */
+  /** Per node: its component. Components are in reverse topological order, so no edge leads to a higher-numbered one. */
   readonly component: Int32Array
   #groups: Groups | null = null
 
@@ -17,19 +17,19 @@ export class StrongComponents {
     this.count = count
   }
 
-  /** How many nodes a component has. */
+  /** Returns the number of nodes in a component. */
   size(component: number): number {
     const { from } = this.#grouped()
     return (from[component + 1] as number) - (from[component] as number)
   }
 
-  /** The nodes of a component, in order of their numbers. */
+  /** Returns the nodes of a component in ascending order. */
   members(component: number): Int32Array {
     const { from, members } = this.#grouped()
     return members.subarray(from[component], from[component + 1])
   }
 
-  /** Of those with several nodes, the one with the fewest; -1: there is none, and so no cycle but loops. */
+  /** Returns the smallest component with more than one node, or -1 if the graph is acyclic apart from self-loops. */
   smallestCyclic(): number {
     let smallest = -1
     for (let c = 0; c < this.count; c++) {
@@ -47,27 +47,26 @@ export class StrongComponents {
 const allKinds = -1
 
 /**
- * The strong components of the graph that has the edges of some kinds only. Where edges mostly lead to higher nodes, components are
- * numbered nearly as nodes are, backwards.
- * @param kinds a mask of edge kinds (edge.ts); by default all
- * @param helpers nodes from here on come last, so that they do not disturb that; by default none
+ * Computes the strongly connected components. If most edges lead to higher nodes, component numbers roughly reverse the node order.
+ * @param kinds a mask of the edge kinds to follow (edge.ts); defaults to all
+ * @param helpers the index of the first helper node. Helpers are tried last as DFS roots, to preserve that numbering.
  */
 export function strongComponents(graph: BareCsr): StrongComponents
 export function strongComponents(graph: Csr, kinds?: number, helpers?: number): StrongComponents
 export function strongComponents(graph: BareCsr | Csr, kinds = allKinds, helpers: number = graph.nodes): StrongComponents {
   const { nodes, from, to } = graph
   const kind = kinds !== allKinds && 'kind' in graph ? graph.kind : null
-  // 0: not visited; on the way: the lowest visiting number known to be reached; at last `nodes` minus the number of the component,
-  // which is at least as high as any visiting number still in use, since those of finished nodes are used again.
+  // 0 if unvisited; the low-link while the node's component is open; finally `nodes` minus the component number. Visit numbers of finished
+  // nodes are reused, so a final rank is never below a visit number still in use.
   const rank = new Int32Array(nodes)
-  // Nodes being visited grow from the front; those that are done and wait for the rest of their component from the back.
+  // The DFS stack grows from the front. Finished nodes whose component is still open grow from the back.
   const stack = new Int32Array(nodes)
   const cursor = new Int32Array(nodes)
   const isRoot = new Uint8Array(nodes)
   let waiting = nodes
   let visits = 1
   let count = 0
-  // Transactions are numbered by time, mostly, and so edges mostly lead to higher numbers: from the last node on, most visits end at once.
+  // Transactions are numbered roughly by time, so most edges lead upwards. Starting from the last node makes most visits end immediately.
   for (let i = nodes - 1; i >= 0; i--) {
     const start = i >= nodes - helpers ? i - (nodes - helpers) : i + helpers
     if (rank[start] !== 0) continue
@@ -97,7 +96,7 @@ export function strongComponents(graph: BareCsr | Csr, kinds = allKinds, helpers
       }
       rank[node] = lowest
       if (unvisited !== -1) {
-        // The edge is looked at again when the visit is over, for what was reached by it.
+        // Revisit this edge after the child finishes, to pick up its low-link.
         cursor[depth++] = edge
         stack[depth] = unvisited
         cursor[depth] = from[unvisited] as number

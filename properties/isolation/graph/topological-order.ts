@@ -1,7 +1,7 @@
-/** A topological order that stays near the order of the numbers of the nodes, which of transactions is roughly the order of time. */
+/** A topological sort that stays close to node order, which for transactions is roughly chronological. */
 import type { BareCsr } from './edge-list.ts'
 
-/** The nodes in topological order, or null where the graph has a cycle. */
+/** Returns the nodes in topological order, or null if the graph has a cycle. */
 export function topologicalOrder({ nodes, from, to }: BareCsr): Int32Array | null {
   const incoming = new Int32Array(nodes)
   for (let edge = 0; edge < to.length; edge++) (incoming[to[edge] as number] as number)++
@@ -15,12 +15,12 @@ export function topologicalOrder({ nodes, from, to }: BareCsr): Int32Array | nul
     while (waiting > 0) {
       const node = ready[--waiting] as number
       order[found++] = node
-      // Not to be found again when its turn comes.
+      // Mark the node as emitted.
       incoming[node] = -1
       const end = from[node + 1] as number
       for (let edge = from[node] as number; edge < end; edge++) {
         const later = to[edge] as number
-        // Those with higher numbers are found in their turn.
+        // The outer loop will reach higher-numbered nodes.
         if (--(incoming[later] as number) === 0 && later < next) ready[waiting++] = later
       }
     }

@@ -4,16 +4,16 @@ import type { InferContext } from './context.ts'
 import { precedes } from './slots.ts'
 
 /**
- * What the chains alone tell: orders of writes that the places of slots do not imply, since other transactions' appends separate those of
- * one; appends on top of aborted ones (dirty-update); and appends of one transaction that are there in another order than it made them, or
- * without those that it made before (cyclic-versions: each must precede the other).
+ * Checks the version chain of each list key. Adds the ww edges that slot positions do not imply because appends of different transactions
+ * interleave. Reports `dirty-update` for an append that follows an aborted one, and `cyclic-versions` for a transaction's append that
+ * appears before, or without, its previous append.
  */
 export function judgeChainOrder(context: InferContext): void {
   const { table, chains, slots, tally, extra } = context
   const { keys, versions } = table
   for (let key = 0; key < keys.length; key++) {
     const reader = chains.reader[key] as number
-    /** The last element before this one whose writer took effect: its slot; and whether an aborted one came after it: its append. */
+    /** The slot of the last element whose writer took effect, and the step of any aborted append since then. -1 if none. */
     let slotBefore = -1
     let aborted = -1
     for (let i = chains.from[key] as number; i < (chains.to[key] as number); i++) {
@@ -44,7 +44,10 @@ export function judgeChainOrder(context: InferContext): void {
   judgeOwnOrder(context)
 }
 
-/** The chain ends with an append of a transaction that appended more, which nobody has seen: it comes before what nobody has seen of others. */
+/**
+ * Adds ww edges from `last` to the key's other unordered slots. The chain ends with an append by the writer of `last`, whose final append
+ * was never observed.
+ */
 function addBeforeUnseen({ slots, extra }: InferContext, key: number, last: number): void {
   const from = slots.writer[last] as number
   for (let slot = slots.from[key] as number; slot < (slots.from[key + 1] as number); slot++)

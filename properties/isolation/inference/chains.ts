@@ -1,19 +1,19 @@
 /**
- * The order of the elements of each list: that of the longest list that a transaction which took effect has read, the first of several.
- * Every other list read should be a beginning of it.
+ * Infers the version order of each list key, called its chain: the longest list read by a transaction that took effect, or the first such
+ * list on a tie. In a correct history, every other read of the key is a prefix of the chain.
  */
 import { readListStep, type TransactionTable } from '../table/transaction-table.ts'
 
 export interface VersionChains {
-  /** Bounds of the chain of each key in `elements`, which has versions. */
+  /** A key's chain is the range [`from[key]`, `to[key]`) of `elements`, which holds version IDs. */
   readonly from: Int32Array
   readonly to: Int32Array
   readonly elements: Int32Array
-  /** Of each list that was read: 1 if it is a beginning of the chain. */
+  /** Per list read: 1 if it is a prefix of its key's chain. */
   readonly isPrefix: Uint8Array
-  /** Of each key: the first step that read the whole chain; -1: the chain is empty. */
+  /** Per key: the first step that read the whole chain, or -1 if the chain is empty. */
   readonly reader: Int32Array
-  /** Of each version: where it is first in `elements`; -1: nowhere. */
+  /** Per version: the index of its first occurrence in `elements`, or -1. */
   readonly at: Int32Array
 }
 
@@ -29,9 +29,9 @@ export function chainsOf(table: TransactionTable, happened: Uint8Array): Version
 }
 
 /**
- * Finds how much of each key's longest list was read by transactions that took effect.
- * @returns steps, by key, that read lists which are not beginnings of it, and longer ones, or as long and before all of those: the longest
- *   one was read only by a transaction that aborted, or later
+ * Extends `to` and sets `reader` for the longest prefix of the table's chain that was read by a transaction that took effect.
+ * @returns by key, a read that should replace the table's chain: it is not a prefix, and it is longer than that prefix or equally long and
+ * earlier
  */
 function longestReads(table: TransactionTable, happened: Uint8Array, to: Int32Array, reader: Int32Array): Map<number, number> {
   const { count, stepsFrom, kind, key, version, lists } = table
@@ -61,7 +61,7 @@ function longestReads(table: TransactionTable, happened: Uint8Array, to: Int32Ar
   return others
 }
 
-/** Chains of which some are other lists than the table says. */
+/** Rebuilds the chains, taking the keys in `others` from the lists that those steps read. */
 function replaced(
   table: TransactionTable,
   kept: Int32Array,

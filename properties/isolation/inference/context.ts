@@ -4,14 +4,14 @@ import type { VersionChains } from './chains.ts'
 import type { Slots } from './slots.ts'
 import type { AnomalyTally } from './tally.ts'
 
-/** What the parts of inference share. */
+/** The state shared by the inference passes. */
 export interface InferContext {
   readonly table: TransactionTable
-  /** Of each transaction: 1 if it took effect. */
+  /** Per transaction: 1 if it took effect. */
   readonly happened: Uint8Array
   readonly chains: VersionChains
   readonly slots: Slots
-  /** What they find. */
+  /** The outputs: anomalies found, and edges for `Facts.extra`. */
   readonly tally: AnomalyTally
   readonly extra: Edge[]
 }

@@ -4,9 +4,9 @@ import type { InferredReads } from './reads.ts'
 import { precedes } from './slots.ts'
 
 /**
- * Finds transactions that read what another wrote to one key, and from before it what it wrote to another key. A read is certainly from
- * before a write if it is of what was there before the history, if the places say so, or if it is what the writer read before it wrote
- * (else each would come before the other, which is G1c). Of several reads of a key the first counts.
+ * Finds fractured reads: a transaction reads a writer's version of one key and an older version of another key that the writer wrote. A
+ * version is certainly older if it is the initial version, precedes the write in the known version order, or was read by the writer before
+ * writing (the opposite order would be G1c). Only a transaction's first read of each key counts.
  */
 export function judgeFractured(context: InferContext, reads: InferredReads): void {
   new FracturedReads(context, reads).run()
@@ -15,12 +15,12 @@ export function judgeFractured(context: InferContext, reads: InferredReads): voi
 class FracturedReads {
   readonly #context: InferContext
   readonly #reads: InferredReads
-  /** Bounds of the slots of each transaction in `slots`; those rise. Beside them their keys. */
+  /** Each transaction's slots in ascending order, in CSR form, with their keys in a parallel array. */
   readonly #slotsFrom: Int32Array
   readonly #slots: Int32Array
   readonly #slotKeys: Int32Array
   #reader = -1
-  /** Of each key: its first read by the transaction that the stamp says. */
+  /** Per key: its first read by the transaction recorded in `#stamp`. */
   readonly #first: Int32Array
   readonly #stamp: Int32Array
 
@@ -39,7 +39,7 @@ class FracturedReads {
   run(): void {
     const { table, slots } = this.#context
     const { from, key, slot } = this.#reads
-    /** Of each writer: the last transaction that was looked at together with it. */
+    /** Per writer: the last reader checked against it, so that each pair is checked once. */
     const together = new Int32Array(table.count).fill(-1)
     for (let reader = 0; reader < table.count; reader++) {
       const start = from[reader] as number
@@ -80,7 +80,7 @@ class FracturedReads {
     }
   }
 
-  /** Goes through the smaller one of what the reader read and what the writer wrote. */
+  /** Checks the current reader against one writer, iterating over the write set unless it is much larger than the read set. */
   #judge(read: number, writer: number): void {
     const { from, key } = this.#reads
     const first = this.#slotsFrom[writer] as number
@@ -111,13 +111,13 @@ class FracturedReads {
     return this.#first[this.#reads.key[read] as number] === read
   }
 
-  /** Whether a read is certainly from before a write of the key. */
+  /** Returns whether a read certainly observed a version older than `slot`. */
   #isOlder(read: number, slot: number): boolean {
     const seen = this.#reads.slot[read] as number
     return seen === initialSlot || precedes(this.#context.slots, seen, slot) || this.#reads.basis[slot] === seen
   }
 
-  /** Among the slots of a writer that of a key, by bisection; -1: it has none. */
+  /** Binary-searches a writer's slots for the one of key `k`. Returns -1 if there is none. */
   #slotWithin(first: number, last: number, k: number): number {
     const { from } = this.#context.slots
     const wanted = from[k] as number

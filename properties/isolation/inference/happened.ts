@@ -1,13 +1,13 @@
 import { committed, readListStep, readStep, type TransactionTable, unknownOutcome } from '../table/transaction-table.ts'
 
 /**
- * Of each transaction 1 if it took effect: it committed, or nobody knows its outcome and a transaction that took effect read what it
- * wrote, so that it must have committed too. What aborted transactions read proves nothing.
+ * Returns, per transaction, 1 if it took effect. This is the least set that contains the committed transactions and every indeterminate
+ * transaction whose write was read by a member. Reads by aborted transactions prove nothing.
  */
 export function happenedIn(table: TransactionTable): Uint8Array {
   const { count, status, stepsFrom, kind, key, version, versions, lists } = table
   const happened = new Uint8Array(count)
-  /** Those that took effect, each once; what the first `examined` read is known. */
+  /** A worklist of the transactions that took effect. The reads of the first `examined` have been processed. */
   const queue = new Int32Array(count)
   let queued = 0
   for (let t = 0; t < count; t++)
@@ -17,7 +17,7 @@ export function happenedIn(table: TransactionTable): Uint8Array {
     }
   if (!status.includes(unknownOutcome)) return happened
 
-  /** Of each key: how much of its longest list has been seen. */
+  /** Per key: the length of the chain prefix already processed. */
   const seen = new Int32Array(table.keys.length)
   const see = (element: number): void => {
     const writer = versions.transaction[element] as number

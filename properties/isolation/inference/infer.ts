@@ -1,4 +1,4 @@
-/** From a table of transactions to what it shows beyond doubt, and to what is wrong without any cycle. Linear in the steps. */
+/** Infers the `Facts` of a transaction table and finds its non-cycle anomalies. */
 import { Budget } from '../../../core/budget.ts'
 import type { Edge } from '../edge.ts'
 import { withHiddenWrites } from '../table/hidden-writes.ts'
@@ -14,12 +14,21 @@ import { slotsOf } from './slots.ts'
 import { AnomalyTally } from './tally.ts'
 import { orderVersions } from './version-order.ts'
 
-/** Of what is inferred, for each transaction and each step. */
+/** The estimated memory that inference needs per transaction and per step. */
 const bytesEach = 32
 
 /**
- * Infers dependencies as Elle does (Kingsbury and Alvaro, VLDB 2020): of keys that are appended to, the order of the writes from the longest
- * list read; of registers, none but what an option assumes. A history may have both.
+ * Infers dependencies as Elle does (Kingsbury and Alvaro, VLDB 2020). A history may mix list and register keys.
+ *
+ * Inference relies on recoverability (each version has at most one writer) and, for lists, on traceability (a read reveals all earlier
+ * versions). It maintains these invariants:
+ *
+ * - Only transactions that took effect contribute slots, reads and edges.
+ * - A list's version order is its longest observed read. Appends that were never observed follow it, in unknown order.
+ * - A register's version order is not guessed. Without `options.versions`, it is left to the level checkers.
+ * - A read that contradicts the inferred order is reported as an anomaly.
+ *
+ * The passes depend on each other in this order: committed transactions, chains, slots, reads, assumed version orders.
  * @throws LimitReached
  */
 export function infer(given: TransactionTable, options: InferOptions = {}, budget: Budget = new Budget()): Inference {
@@ -57,7 +66,7 @@ export function infer(given: TransactionTable, options: InferOptions = {}, budge
   }
 }
 
-/** What is known of a history where even the inference was too much. */
+/** Returns an empty inference, for use when the budget runs out before inference completes. */
 export function nothingInferred(table: TransactionTable): Inference {
   const none = new Int32Array()
   return {

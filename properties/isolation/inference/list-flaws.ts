@@ -1,10 +1,10 @@
 import { transactionOfStep } from '../table/transaction-table.ts'
 import type { InferContext } from './context.ts'
 
-/** Finds what is wrong with a list that was read, whoever read it: elements that should not be there, or not in this order. */
+/** Checks the result of a list read for aborted, unwritten and duplicate elements, and for an order incompatible with the key's chain. */
 export class ListFlaws {
   readonly #context: InferContext
-  /** Of each key: where in its chain the first element is that was aborted, that nothing appended, that was there before. */
+  /** Per key: the chain index of the first aborted, unwritten and duplicate element, or the chain's end if there is none. */
   readonly #abortedFrom: Int32Array
   readonly #thinAirFrom: Int32Array
   readonly #repeatedFrom: Int32Array

@@ -5,10 +5,10 @@ import { elementAt, isSameRead, lengthRead } from './same-read.ts'
 const unused = -1
 const reported = -2
 
-/** Finds versions that two transactions read before they both overwrote them. */
+/** Finds lost updates: versions that two transactions both read and then overwrote. */
 export class LostUpdates {
   readonly #context: InferContext
-  /** Of each version, and of the initial one of each key: the read of it by a transaction that overwrote it; `unused`; `reported`. */
+  /** Per version, and per key for its initial version: the read by the first transaction that overwrote it, `unused` or `reported`. */
   readonly #read: Int32Array
   readonly #readInitial: Int32Array
 
@@ -18,7 +18,7 @@ export class LostUpdates {
     this.#readInitial = new Int32Array(context.table.keys.length).fill(unused)
   }
 
-  /** A transaction writes a key for the first time, of which its first read was this one. */
+  /** Records a transaction's first write to a key, together with its first read of that key, which came earlier. */
   add(transaction: number, read: number, write: number): void {
     const { table, chains, tally } = this.#context
     const version = this.#lastVersion(read)
@@ -34,7 +34,7 @@ export class LostUpdates {
     }
   }
 
-  /** What a read returned; of a list its last element, which two different lists can have in common. */
+  /** Returns the version that a read returned. For a list this is the last element, which different lists can share. */
   #lastVersion(read: number): number {
     const { table, chains } = this.#context
     const version = table.version[read] as number

@@ -1,8 +1,9 @@
 /**
- * The reads of the transactions that took effect, in program order: whose write each saw, and what is wrong with it by itself.
+ * Infers the write-read relation by scanning each transaction that took effect in program order, and reports anomalous reads.
  *
- * A read is external if it comes before all writes of the key by its transaction. A later one has to return the last of them, in a list
- * after whatever was there before them: an external read of that, if there was none before the writes.
+ * A read is external if it precedes all of its transaction's writes to the key. A later register read must return the transaction's last
+ * write. A later list read must end with the transaction's own appends, and the prefix before them counts as an external read unless there
+ * already was one.
  */
 import { rw } from '../edge.ts'
 import { initialSlot } from '../facts.ts'
@@ -14,20 +15,20 @@ import { isSameRead } from './same-read.ts'
 import { precedes } from './slots.ts'
 
 export interface InferredReads {
-  /** As in `Facts`. */
+  /** See `Facts.readsFrom`, `readSlot` and `readKey`. */
   readonly from: Int32Array
   readonly slot: Int32Array
   readonly key: Int32Array
-  /** Of each read: its step. */
+  /** Per read: its step index. */
   readonly step: Int32Array
-  /** Of each slot: the slot that its writer saw when it read the key first, before it wrote it; `initialSlot`; or `noSlot`. */
+  /** Per slot: the slot that its writer first read from the key before writing it, `initialSlot`, or `noSlot`. */
   readonly basis: Int32Array
 }
 
-/** No write of a transaction that took effect. */
+/** Marks a read that cannot be attributed to a slot. */
 const noSlot = -2
 
-/** Also finds what is wrong with single reads, and lost updates. */
+/** Infers the external reads. Also reports single-read anomalies and lost updates to `context.tally`. */
 export function readsOf(context: InferContext): InferredReads {
   return new ReadScan(context).run()
 }
@@ -37,27 +38,27 @@ class ReadScan {
   readonly #flaws: ListFlaws
   readonly #lostUpdates: LostUpdates
 
-  /** The reads found, in columns. */
+  /** The external reads found so far, as parallel arrays. */
   readonly #slot: Int32Array
   readonly #key: Int32Array
   readonly #step: Int32Array
   #count = 0
   readonly #basis: Int32Array
 
-  /** The transaction that is being looked at. What is known of it for a key is in columns, where a stamp says that it is of this transaction. */
+  /** The current transaction. The per-key arrays below are never cleared: an entry is valid only if its stamp equals this value. */
   #transaction = -1
-  /** Its last write so far. */
+  /** Per key: the transaction's latest write. */
   readonly #write: Int32Array
   readonly #writeStamp: Int32Array
-  /** Its first external read, how many elements that returned, and the slot that it saw. */
+  /** Per key: the transaction's first external read, its length and the slot that it observed. */
   readonly #first: Int32Array
   readonly #firstLength: Int32Array
   readonly #firstSlot: Int32Array
   readonly #firstStamp: Int32Array
-  /** Its latest external read, and how many elements that returned. */
+  /** Per key: the transaction's latest external read and its length. */
   readonly #latest: Int32Array
   readonly #latestLength: Int32Array
-  /** Its read of the longest beginning of the chain, and how long that was. */
+  /** Per key: the transaction's longest read that is a prefix of the chain, and its length. */
   readonly #longest: Int32Array
   readonly #longestLength: Int32Array
   readonly #longestStamp: Int32Array
@@ -85,7 +86,7 @@ class ReadScan {
     this.#longestStamp = column(-1)
   }
 
-  /** What most steps of registers are is done here, without a call: the code of a short run never gets warm. */
+  /** Scans all transactions. The common register cases are inlined by hand, because short runs finish before the JIT would inline them. */
   run(): InferredReads {
     const { table, happened, slots } = this.#context
     const { count, stepsFrom, kind, key, version } = table
@@ -112,7 +113,7 @@ class ReadScan {
             const read = version[step] as number
             const written = read < 0 ? -1 : (writer[read] as number)
             const slot = written === -1 ? -1 : (slots.ofStep[written] as number)
-            // The first read of a key, of what another transaction wrote there last.
+            // The else branch is the fast path: the first access to the key reads another transaction's final write.
             if (slot === -1 || firstStamp[k] === t || writeStamp[k] === t || slots.writer[slot] === t || slots.lastStep[slot] !== written)
               this.#readRegister(step)
             else {
@@ -149,7 +150,7 @@ class ReadScan {
     if (own === -1) this.#external(step, k, 0, slot)
   }
 
-  /** The slot of a version of a register. */
+  /** Returns the slot of a register version, or `noSlot`. Reports thin-air, future, aborted and intermediate reads. */
   #slotRead(step: number, k: number, read: number): number {
     const { table, slots, tally } = this.#context
     const write = table.versions.writer[read] as number
@@ -211,7 +212,7 @@ class ReadScan {
     if (isPrefix) this.#beforeNext(k, slot, last)
   }
 
-  /** The slot of an element that another transaction appended. */
+  /** Returns the slot of a list element, or `noSlot` unless another transaction that took effect appended it. */
   #slotOfElement(element: number): number {
     const { table, slots } = this.#context
     const write = table.versions.writer[element] as number
@@ -221,9 +222,8 @@ class ReadScan {
   }
 
   /**
-   * Whether an element stands after the last one that its transaction appended, which its slot has the place of: the appends of one
-   * transaction in another order than it made them (cyclic-versions). Then the place of the slot is not that of what was read, and
-   * such a read tells nothing of the order.
+   * Returns whether the chain has its writer's final append but not this element before it, which happens with `cyclic-versions`. The
+   * slot's position is that of the final append, so a read that ends with this element reveals nothing about the order.
    */
   #isBeyond(element: number, slot: number): boolean {
     const { table, chains, slots } = this.#context
@@ -232,7 +232,7 @@ class ReadScan {
     return lastAt !== -1 && (at === -1 || lastAt < at)
   }
 
-  /** What follows an intermediate version in a list shows its order; then it is not that version which was read. */
+  /** Reports G1b if the last element of a list is an intermediate version. Earlier elements may be intermediate versions. */
   #judgeLast(step: number, k: number, element: number): void {
     const slot = this.#slotOfElement(element)
     const write = this.#context.table.versions.writer[element] as number
@@ -262,12 +262,12 @@ class ReadScan {
     this.#writeStamp[k] = this.#transaction
   }
 
-  /** Its last write of a key before the step that is looked at; -1: none. */
+  /** Returns the current transaction's latest write to a key so far, or -1. */
   #ownWrite(k: number): number {
     return this.#writeStamp[k] === this.#transaction ? (this.#write[k] as number) : -1
   }
 
-  /** A list that was read after own appends has to begin as what was read of it before them; what it saw is known from that. */
+  /** Reports `internal` unless the prefix before the transaction's own appends equals its latest external read. */
   #compareWithLatest(step: number, k: number, length: number): void {
     const { table, chains, tally } = this.#context
     const latest = this.#latest[k] as number
@@ -305,13 +305,13 @@ class ReadScan {
     tally.add('G1b', k, [this.#transaction, writer], [step, write, slots.lastStep[slot] as number])
   }
 
-  /** The writer of an intermediate version overwrote it itself, which the reader has not seen. */
+  /** Adds an rw edge to the writer of an intermediate version, whose later write the reader missed. */
   #beforeWriter(k: number, slot: number): void {
     const { slots, extra } = this.#context
     extra.push({ from: this.#transaction, to: slots.writer[slot] as number, kind: rw, key: k })
   }
 
-  /** Another transaction appended before the writer of an intermediate version did again; the place of the writer's slot does not tell. */
+  /** Adds an rw edge to the next other appender after an intermediate version, if slot positions do not already imply it. */
   #beforeNext(k: number, slot: number, last: number): void {
     const { table, chains, slots, extra } = this.#context
     for (let i = last + 1; i < (chains.to[k] as number); i++) {

@@ -1,7 +1,7 @@
 import { readStep, type TransactionTable } from '../table/transaction-table.ts'
 import type { VersionChains } from './chains.ts'
 
-/** Whether two reads of a key returned the same; of lists, whether the first elements of them, as many as is said. */
+/** Returns whether two reads of a key returned the same value. For lists, compares the prefixes of the given lengths. */
 export function isSameRead(
   table: TransactionTable,
   chains: VersionChains,
@@ -19,12 +19,12 @@ export function isSameRead(
   return true
 }
 
-/** How many elements a read returned; 0 of a register. */
+/** Returns the length of a list read, or 0 for a register read. */
 export function lengthRead({ kind, lists, version }: TransactionTable, step: number): number {
   return kind[step] === readStep ? 0 : (lists.length[version[step] as number] as number)
 }
 
-/** An element of a list. */
+/** Returns the version at an index of a list read. */
 export function elementAt({ lists }: TransactionTable, chains: VersionChains, list: number, index: number): number {
   if (chains.isPrefix[list] === 0) return lists.elements(list)[index] as number
   return chains.elements[(chains.from[lists.key[list] as number] as number) + index] as number

@@ -1,25 +1,24 @@
 /**
- * The slots of a history: for each key those that took effect and wrote it.
+ * Assigns a slot to each (key, writer) pair of the transactions that took effect, and infers its position in the version order.
  *
- * The last write of a transaction decides its place. An append that no read has seen comes after the whole chain, since the list of all
- * elements of the chain was read without it; so does one of several appends of a transaction of which only the first ones were seen. That
- * it comes directly after the chain is not certain: others that nobody has seen may come between. Hence such slots have no place, and an order
- * of the separated appends goes into the extra edges (see infer-chain-order.ts).
+ * A slot's position is that of the transaction's final write in the key's chain. An append that is not in the chain must follow the whole
+ * chain, since the chain was read without it, but other unobserved appends may come between. Its slot therefore has no position, even if
+ * earlier appends of the same transaction were observed. chain-order.ts adds the edges for those. Register slots never have a position.
  */
 import { appendStep, type TransactionTable, writeStep } from '../table/transaction-table.ts'
 import type { VersionChains } from './chains.ts'
 
 export interface Slots {
   readonly count: number
-  /** As in `Facts`. */
+  /** See `Facts.slotsFrom`, `writer` and `place`. */
   readonly from: Int32Array
   readonly writer: Int32Array
   readonly place: Int32Array
-  /** Of each slot: the step of its last write. */
+  /** Per slot: the step of its final write. */
   readonly lastStep: Int32Array
-  /** Of each step: the slot of what it writes; -1 if it writes nothing, or did not take effect. */
+  /** Per step: the slot that it writes, or -1 for a read or a write that did not take effect. */
   readonly ofStep: Int32Array
-  /** Of each step that writes and took effect: the write of the same key by the same transaction before it; -1: none. */
+  /** Per write that took effect: the same transaction's previous write to the key, or -1. */
   readonly before: Int32Array
 }
 
@@ -29,7 +28,7 @@ export function slotsOf(table: TransactionTable, happened: Uint8Array, chains: V
   const before = new Int32Array(steps).fill(-1)
   const ofStep = new Int32Array(steps).fill(-1)
   const from = new Int32Array(keys.length + 1)
-  /** Of each key: its last write in the transaction that `stamp` says. */
+  /** Per key: the latest write by the transaction recorded in `stamp`. */
   const lastWrite = new Int32Array(keys.length)
   const stamp = new Int32Array(keys.length).fill(-1)
   for (let t = 0; t < transactions; t++) {
@@ -73,7 +72,7 @@ export function slotsOf(table: TransactionTable, happened: Uint8Array, chains: V
       const slot = put(step, transaction)
       place[slot] = slot - (from[k] as number)
     }
-  // Backwards: what a transaction overwrites itself has the slot of the write after it.
+  // Iterate backwards, so that an intermediate write inherits the slot of the write after it.
   for (let t = 0; t < transactions; t++) {
     if (happened[t] === 0) continue
     for (let step = (stepsFrom[t + 1] as number) - 1; step >= (stepsFrom[t] as number); step--) {
@@ -86,7 +85,7 @@ export function slotsOf(table: TransactionTable, happened: Uint8Array, chains: V
   return { count, from, writer, place, lastStep, ofStep, before }
 }
 
-/** Whether the places of two slots of a key say that the first one comes first. */
+/** Returns whether the known positions put slot `first` before slot `second` of the same key. */
 export function precedes({ place }: Pick<Slots, 'place'>, first: number, second: number): boolean {
   const before = place[first] as number
   const after = place[second] as number

@@ -1,14 +1,14 @@
 import type { Anomaly, AnomalyName } from '../anomaly.ts'
 
-/** How many anomalies of a name are kept; all are counted. */
+/** The maximum number of anomalies stored per name. All are counted. */
 const keptMax = 10
 
-/** Collects anomalies. */
+/** Counts anomalies by name, and stores the first few of each. */
 export class AnomalyTally {
   readonly anomalies: Anomaly[] = []
   readonly counts: Map<AnomalyName, number> = new Map()
 
-  /** @param transactions and steps in the order that `Inference` tells */
+  /** Records an anomaly. `Inference.anomalies` documents the order of `transactions` and `steps`. */
   add(name: AnomalyName, key: number, transactions: readonly number[], steps: readonly number[]): void {
     const count = this.counts.get(name) ?? 0
     this.counts.set(name, count + 1)

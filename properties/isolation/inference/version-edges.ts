@@ -7,11 +7,14 @@ import { transactionOfStep } from '../table/transaction-table.ts'
 import type { InferContext } from './context.ts'
 import type { InferredReads } from './reads.ts'
 
-/** Collects which slots come before which of the same key. Keys for which that makes no sense are reported and get no order. */
+/**
+ * Collects constraints on the version order of registers, and converts them to dependencies. A key whose constraints form a cycle is
+ * reported once as `cyclic-versions` and contributes no edges, so the emitted order of every key is acyclic.
+ */
 export class VersionEdges {
   readonly #context: InferContext
   readonly #edges = new BareEdgeList()
-  /** Of each key: 1 if its order has a cycle. */
+  /** Per key: 1 if its constraints form a cycle. */
   readonly #isCyclic: Uint8Array
 
   constructor(context: InferContext) {
@@ -19,7 +22,9 @@ export class VersionEdges {
     this.#isCyclic = new Uint8Array(context.table.keys.length)
   }
 
-  /** The first slot comes before the second one, or before what was there before the history, which a step has read. */
+  /**
+   * Records that slot `first` precedes slot `second`. If `second` is `initialSlot`, that is a contradiction, witnessed by the read `step`.
+   */
   add(first: number, second: number, step: number): void {
     if (first === second || first === initialSlot) return
     if (second === initialSlot) this.addBeforeInitial(first, step)
@@ -32,7 +37,7 @@ export class VersionEdges {
     this.#refuse(table.key[write] as number, [slots.writer[slot] as number, transactionOfStep(table, step)], [write, step])
   }
 
-  /** Each of these slots comes before the next one, and the last before the first. */
+  /** Reports a cycle in which each slot precedes the next, and the last precedes the first. */
   addCycle(cycle: readonly number[]): void {
     const { table, slots } = this.#context
     const writes = cycle.map((slot) => slots.lastStep[slot] as number)
@@ -40,7 +45,10 @@ export class VersionEdges {
     this.#refuse(table.key[writes[0] as number] as number, transactions, writes)
   }
 
-  /** Puts the edges between the transactions where they belong: who reads a version comes before who writes one that follows it. */
+  /**
+   * Adds edges to `context.extra`. For each constraint, the earlier version's writer (ww) and readers (rw) precede the later version's
+   * writer.
+   */
   finish(reads: InferredReads): void {
     const { table, slots, extra } = this.#context
     const readers = readersOf({
@@ -80,7 +88,7 @@ export class VersionEdges {
   }
 }
 
-/** A shortest cycle through a node, within its component. */
+/** Returns a shortest cycle through `start` within its component. */
 function shortCycle({ from, to }: BareCsr, component: Int32Array, start: number): number[] {
   const before = new Map<number, number>()
   const queue = [start]

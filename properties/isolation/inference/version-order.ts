@@ -1,7 +1,13 @@
 /**
- * The order of the writes of a register that follows if the register by itself is sequentially consistent or linearizable, as an option
- * assumes: what a transaction reads of it comes before what it writes there, and what it leaves behind comes before what transactions
- * after it find, in their session or in real time.
+ * Infers the version order of registers from the assumption that each register on its own is sequentially consistent or linearizable.
+ *
+ * 1. Within a transaction, each version that it reads externally or finally writes precedes the next such version of that key.
+ * 2. With `sequential`, the last version that a committed transaction accessed precedes the next one that its session accesses.
+ * 3. With `linearizable`, a version precedes another if an access to it ended before an access to the other began (version-times.ts).
+ *
+ * The rules relate only distinct versions, and the initial version precedes all others. Every constraint holds in all executions that
+ * satisfy the assumption, so a cycle refutes the assumption for that key. The resulting order is partial, so it is stored as edges in
+ * `Facts.extra` and slot positions do not change.
  */
 import { grouped } from '../graph/groups.ts'
 import { committed, readStep, writeStep } from '../table/transaction-table.ts'
@@ -11,18 +17,18 @@ import type { InferredReads } from './reads.ts'
 import { VersionEdges } from './version-edges.ts'
 import { VersionTimes } from './version-times.ts'
 
-/** Adds the edges of the assumed order, and reports keys that cannot have one. */
+/** Adds the edges implied by the assumption, and reports `cyclic-versions` for keys that contradict it. */
 export function orderVersions(context: InferContext, reads: InferredReads, assumed: NonNullable<InferOptions['versions']>): void {
   const { table, happened, slots } = context
   const { stepsFrom, kind, key, status, session } = table
   const edges = new VersionEdges(context)
   const times = assumed === 'linearizable' && table.hasTimes ? new VersionTimes(context) : null
-  /** Of each key: what the transaction of the stamp saw or wrote last, and what its session left behind. */
+  /** Per key: the slot last accessed by the stamped transaction (`last`) and by a committed transaction of the stamped session (`left`). */
   const last = new Int32Array(table.keys.length)
   const stamp = new Int32Array(table.keys.length).fill(-1)
   const left = new Int32Array(table.keys.length)
   const leftStamp = new Int32Array(table.keys.length).fill(-1)
-  // The transactions of each session together, after those that have none.
+  // Group by session so that one stamp per key suffices. Transactions without a session come first.
   const { members } = grouped(
     session.map((one) => one + 1),
     table.sessions.length + 1,
@@ -41,7 +47,7 @@ export function orderVersions(context: InferContext, reads: InferredReads, assum
       stamp[k] = t
       last[k] = slot
       times?.add(t, slot, step)
-      // What nobody has seen end may take effect after what its session does next.
+      // An indeterminate transaction may take effect after later transactions of its session.
       if (status[t] !== committed) continue
       left[k] = slot
       leftStamp[k] = session[t] as number

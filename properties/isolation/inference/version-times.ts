@@ -1,6 +1,7 @@
 /**
- * When the versions of linearizable registers were in use. Of two versions of a key one comes first if some transaction that read or wrote
- * it ended before one that read or wrote the other began (Gibbons and Korach, Testing Shared Memories, SIAM J. Comput. 26(4), 1997).
+ * Orders the versions of linearizable registers by real time. Version A precedes B if a transaction that accessed A ended before one that
+ * accessed B began, that is, if A's first end precedes B's last start. This is the zone test of Gibbons and Korach (Testing Shared
+ * Memories, SIAM J. Comput. 26(4), 1997).
  */
 import { invariant } from '../../../core/invariant.ts'
 import { initialSlot } from '../facts.ts'
@@ -12,13 +13,13 @@ const never = 2 ** 31 - 1
 
 export class VersionTimes {
   readonly #context: InferContext
-  /** Of each slot: the first end and the last beginning of a transaction that read or wrote it. */
+  /** Per slot: the earliest end and the latest start among the transactions that read or wrote it. */
   readonly #firstEnd: Int32Array
   readonly #lastBegin: Int32Array
-  /** Of each key: the last beginning of a transaction that read what was there before the history, and its read. */
+  /** Per key: the latest start of a transaction that read the initial version, and that read's step. */
   readonly #initialBegin: Int32Array
   readonly #initialRead: Int32Array
-  /** The versions that ended and that no other one has replaced which came after them, in the order of their first ends. */
+  /** The sweep's frontier, as a queue sorted by first end: the ended versions that do not yet precede another ended version. */
   readonly #current: Int32Array
   #head = 0
   #tail = 0
@@ -33,7 +34,7 @@ export class VersionTimes {
     this.#current = new Int32Array(slots.count)
   }
 
-  /** A transaction that took effect read or wrote a slot of a register. */
+  /** Records that a transaction which took effect read or wrote a register slot. */
   add(transaction: number, slot: number, step: number): void {
     const { began, ended, key } = this.#context.table
     const begin = began[transaction] as number
@@ -69,9 +70,11 @@ export class VersionTimes {
   }
 
   /**
-   * Goes through the first ends and last beginnings of the versions of a key by time. A version gets an edge from each one that ended before
-   * its last beginning, but for those that come before such a one themselves. If a version ended before its last beginning, then
-   * between the two it is in use all the time, and no other one can be before and after that.
+   * Sweeps over the first ends and last starts of one key's versions in time order. At its last start, a version gets an edge from each
+   * version in the frontier. Every other ended version precedes one of those, so transitivity covers it.
+   *
+   * A version whose first end precedes its last start must be the register's value throughout that interval (a forward zone). If another
+   * version must both precede and follow it, the sweep reports a cycle and stops.
    */
   #sweep(from: number, to: number, edges: VersionEdges): void {
     this.#head = 0
@@ -111,12 +114,15 @@ export class VersionTimes {
     this.#current[0] = slot
   }
 
-  /** By time: last beginnings as i, first ends as -1 - i, of slot `from + i`. At the same time beginnings come first: nothing lies between. */
+  /**
+   * Returns the events sorted by time: `i` for the last start and `-1 - i` for the first end of slot `from + i`. On a tie, starts come
+   * first, so that equal times impose no order.
+   */
   #events(from: number, to: number): Int32Array {
     const count = to - from
     const sorted = new Float64Array(2 * count)
     let events = 0
-    // A time below 2^31, a bit and a number below 2^21 make an integer that a double holds.
+    // A 31-bit time, a flag and a 21-bit index fit exactly in a double.
     invariant(count < 2 ** 21, 'a key has fewer than two million writers')
     for (let i = 0; i < count; i++) {
       sorted[events++] = 2 * (this.#lastBegin[from + i] as number) * count + i

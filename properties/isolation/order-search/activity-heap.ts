@@ -1,4 +1,4 @@
-/** Variables by how much they had to do with recent conflicts, the most active first (VSIDS: Moskewicz et al., Chaff, DAC 2001). */
+/** A max-heap of variables, keyed by their involvement in recent conflicts (VSIDS: Moskewicz et al., Chaff, DAC 2001). */
 import { extended } from '../../../core/growing-array.ts'
 
 const decay = 0.95
@@ -7,12 +7,12 @@ const activityMax = 1e100
 export class ActivityHeap {
   #activity = new Float64Array(16)
   #heap = new Int32Array(16)
-  /** Of each variable: where in the heap it is, or -1. */
+  /** Per variable: its index in the heap, or -1. */
   #at = new Int32Array(16).fill(-1)
   #length = 0
   #increment = 1
 
-  /** Makes room for variables up to a number, which are not in the heap yet. */
+  /** Reserves capacity for this many variables, without inserting them. */
   extendTo(variables: number): void {
     const known = this.#at.length
     if (variables <= known) return
@@ -22,7 +22,7 @@ export class ActivityHeap {
     this.#at = extended(this.#at, capacity).fill(-1, known)
   }
 
-  /** Removes the most active one; -1 if there is none. */
+  /** Removes and returns the most active variable, or returns -1 if the heap is empty. */
   pop(): number {
     if (this.#length === 0) return -1
     const top = this.#heap[0] as number
@@ -84,7 +84,7 @@ export class ActivityHeap {
     this.#put(variable, at)
   }
 
-  /** Of equally active ones that which is known longer comes first. */
+  /** Orders by descending activity. The older variable wins a tie. */
   #isBefore(a: number, b: number): boolean {
     const difference = (this.#activity[a] as number) - (this.#activity[b] as number)
     return difference > 0 || (difference === 0 && a < b)

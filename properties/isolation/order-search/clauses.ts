@@ -1,7 +1,7 @@
-/** What the search has learned. Each clause watches two of its literals, and is looked at only when one of these becomes false. */
+/** The database of learned clauses, with two watched literals per clause. A clause is visited only when a watched literal becomes false. */
 import { GrowingArray } from '../../../core/growing-array.ts'
 
-// A clause is a header and its literals; it watches the first two of them. Its number is where it begins.
+// A clause is stored as a header followed by its literals, of which the first two are watched. Its ID is its offset.
 const sizeAt = 0
 const levelsAt = 1
 const derivationAt = 2
@@ -9,7 +9,7 @@ const header = 3
 
 export class Clauses {
   #numbers: GrowingArray = new GrowingArray(Int32Array, 1 << 12)
-  /** By literal. */
+  /** Per literal: the clauses that watch it. */
   readonly #watches: (GrowingArray | undefined)[] = []
 
   get bytes(): number {
@@ -17,8 +17,8 @@ export class Clauses {
   }
 
   /**
-   * @param literals one alone is watched by nobody
-   * @param levels how many levels of decisions it ties together
+   * Stores a clause and returns its ID. A unit clause is not watched.
+   * @param levels the number of distinct decision levels in the clause (its literal block distance, LBD)
    */
   add(literals: readonly number[], levels: number, derivation: number): number {
     const clause = this.#numbers.length
@@ -43,10 +43,10 @@ export class Clauses {
   }
 
   /**
-   * Visits the clauses that watch a literal which has become false.
-   * @param value of each literal: 1 if it is true, -1 if it is false
-   * @param follows is told of each literal that alone can make its clause true
-   * @returns a clause of which all literals are false, or -1
+   * Runs unit propagation over the clauses that watch a literal that has just become false.
+   * @param value per literal, 1 if true, -1 if false and 0 if unassigned
+   * @param onUnit called with each implied literal and the clause that implies it
+   * @returns a clause whose literals are all false, or -1
    */
   visit(falsified: number, value: Int8Array, follows: (literal: number, clause: number) => void): number {
     const watching = this.#watches[falsified]
@@ -85,7 +85,7 @@ export class Clauses {
     return -1
   }
 
-  /** Forgets all others. Returns the new number of each, by the old one. */
+  /** Deletes all clauses except these, and returns a map from their old IDs to their new ones. */
   keep(clauses: readonly number[]): ReadonlyMap<number, number> {
     const kept = clauses.map((clause) => [clause, this.literalsOf(clause), this.levelsOf(clause), this.derivationOf(clause)] as const)
     this.#numbers = new GrowingArray(Int32Array, this.#numbers.length)

@@ -1,4 +1,4 @@
-/** Which lemmas of the theory each clause was derived from, so that a contradiction can be told from few of them. */
+/** A log of the resolution proof, from which the theory lemmas behind a contradiction (an unsatisfiable core) can be extracted. */
 import { GrowingArray } from '../../../core/growing-array.ts'
 
 const lemma = 0
@@ -8,26 +8,29 @@ export class Derivations {
   readonly #log: GrowingArray = new GrowingArray(Int32Array, 1024)
   readonly #from: GrowingArray = new GrowingArray(Int32Array, 1024)
   readonly #numbersMax: number
-  /** False since the log has become too long. */
+  /** False once the log has reached its size limit. Further additions are dropped and return -1. */
   isComplete = true
 
   constructor(bytesMax: number) {
     this.#numbersMax = bytesMax / 8
   }
 
-  /** @param literals that cannot be true together */
+  /** Logs a theory lemma, a set of literals that cannot all be true, and returns its derivation ID. */
   addLemma(literals: readonly number[]): number {
     return this.#add(lemma, literals)
   }
 
-  /** @param antecedents derivations; or, as -1 - variable, whatever made that variable true or false without any decision */
+  /**
+   * Logs a resolution step and returns its derivation ID.
+   * @param antecedents derivation IDs, or `-1 - variable` for the reason of a variable assigned at level 0
+   */
   addResolution(antecedents: readonly number[]): number {
     return this.#add(resolution, antecedents)
   }
 
   /**
-   * The lemmas that a derivation rests on.
-   * @param antecedentsOf a variable that is decided without any decision: of which derivation and which other variables that follows
+   * Returns the theory lemmas that a derivation depends on.
+   * @param antecedentsOf returns the antecedents of a variable assigned at level 0, encoded as for `addResolution`
    */
   lemmasOf(derivation: number, antecedentsOf: (variable: number) => readonly number[]): number[][] {
     const lemmas: number[][] = []

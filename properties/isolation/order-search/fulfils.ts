@@ -1,4 +1,4 @@
-/** Whether an order of the writes fulfils a level, in linear time: apart from the search that found it. */
+/** Verifies a complete version order against a level, independently of the solver that found it. */
 import type { Budget } from '../../../core/budget.ts'
 import { type Facts, initialSlot } from '../facts.ts'
 import { topologicalOrder } from '../graph/topological-order.ts'
@@ -8,7 +8,8 @@ import { transactionBetweenLayers } from './layer-walks.ts'
 import { type StrongBase, shapeOf } from './level-shape.ts'
 
 /**
- * @param ranks of each slot its place among those of its key
+ * Returns whether a version order satisfies the level's condition on dependencies.
+ * @param ranks per slot, its position in its key's version order
  * @throws LimitReached
  */
 export function fulfils(facts: Facts, base: StrongBase, order: LevelOrder, ranks: Int32Array, budget: Budget): boolean {
@@ -17,7 +18,7 @@ export function fulfils(facts: Facts, base: StrongBase, order: LevelOrder, ranks
   return !graph.shape.hasLayers || transactionBetweenLayers(graph, budget) === -1
 }
 
-/** The facts if the order of all writes were known. */
+/** Returns a copy of the facts in which every slot has the position given by `ranks`. */
 export function withOrders(facts: Facts, ranks: Int32Array): Facts {
   const { slots, slotsFrom } = facts
   const moved = new Int32Array(slots)

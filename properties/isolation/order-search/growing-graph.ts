@@ -1,23 +1,26 @@
 /**
- * A graph without cycles to which arcs are added and from which the latest are taken away again. It keeps a topological order, so that
- * an arc that agrees with the order costs nothing, and any other only a search of what lies between its ends (Pearce and Kelly, A
- * dynamic topological sort algorithm for directed acyclic graphs, JEA 11, 2006). Taking arcs away leaves the order right.
+ * A DAG with incremental cycle detection, whose added arcs can be removed in stack order (Pearce and Kelly, A dynamic topological sort
+ * algorithm for directed acyclic graphs, JEA 11, 2006).
+ *
+ * Invariant: `position` is a topological order of all current arcs. Adding an arc that agrees with it takes constant time. Any other arc
+ * triggers a search of the nodes between its ends, which either finds a cycle or permutes the nodes found. Removing arcs cannot invalidate
+ * the order, so backtracking does not restore it.
  */
 import { GrowingArray } from '../../../core/growing-array.ts'
 import type { BareCsr } from '../graph/edge-list.ts'
 
-/** The arcs of all nodes in one direction, and a search along them. */
+/** The adjacency lists in one direction, and the state of a search along them. */
 interface Side {
-  /** Those that were there from the beginning. */
+  /** The initial arcs, which are never removed. */
   readonly rows: BareCsr
-  /** Of each node: the latest arc that was added, or -1. */
+  /** Per node: the head of its linked list of added arcs, or -1. */
   readonly latest: Int32Array
-  /** Of each added arc: the one before it at the same node, or -1; and the node that it leads to. */
+  /** Per added arc: the previous arc of the same node (or -1), and the node that it leads to. */
   readonly before: GrowingArray
   readonly end: GrowingArray
-  /** 1 where arcs lead up the order, -1 where they lead down. */
+  /** 1 if arcs lead to higher positions, -1 if they lead to lower ones. */
   readonly sign: 1 | -1
-  /** The nodes that a search has found, of which the arcs of the first `expanded` have been followed. */
+  /** The search queue. It holds `count` nodes, of which the first `expanded` have been expanded. */
   readonly found: Int32Array
   count: number
   expanded: number
@@ -36,25 +39,25 @@ function append({ latest, before, end }: Side, from: number, to: number, arc: nu
 }
 
 export class GrowingGraph {
-  /** Of each node: its place in the order. */
+  /** Per node: its index in the topological order. */
   readonly place: Int32Array
-  /** Arcs looked at so far: what the work is measured by. */
+  /** The number of arcs examined so far, as a measure of work. */
   steps = 0
-  /** Nodes whose place has changed since somebody has last taken note of them and called `forgetMoves`. */
+  /** The nodes that have been repositioned since the last call to `clearMoves`. */
   readonly moved: GrowingArray = new GrowingArray(Int32Array)
   readonly #forward: Side
   readonly #backward: Side
   readonly #label: GrowingArray = new GrowingArray(Int32Array)
-  /** Of each node: the mark of the search that found it last. Each search has a mark of its own, the highest so far. */
+  /** Per node: the ID of the last search that visited it. IDs increase, so marks never need clearing. */
   readonly #mark: Int32Array
   #lastMark = 0
-  /** Of each node on the walks of `labelsOfWalk`: how many costly labels there are before it, and the node and the label that lead there. */
+  /** Per node, for `labelsOfWalk`: the cost of the best path to it, and that path's last node and label. */
   readonly #distance: Int32Array
   readonly #parent: Int32Array
   readonly #parentLabel: Int32Array
   readonly #isMoved: Uint8Array
 
-  /** @param order a topological order */
+  /** @param order a topological order of the initial arcs */
   constructor(forward: BareCsr, backward: BareCsr, order: Int32Array) {
     const { nodes } = forward
     this.#forward = sideOf(forward, 1)
@@ -68,7 +71,7 @@ export class GrowingGraph {
     this.#parentLabel = new Int32Array(nodes)
   }
 
-  /** How many arcs were added. */
+  /** The number of added arcs. */
   get added(): number {
     return this.#label.length
   }
@@ -77,7 +80,7 @@ export class GrowingGraph {
     return 4 * (9 * this.place.length + 5 * this.#label.array.length)
   }
 
-  /** @returns whether it could be added: false if it would close a cycle */
+  /** Adds a labelled arc and returns true. Returns false and adds nothing if the arc would close a cycle. */
   add(tail: number, head: number, label: number): boolean {
     if (tail === head || ((this.place[tail] as number) > (this.place[head] as number) && !this.#reorder(tail, head))) return false
     const arc = this.added
@@ -87,7 +90,7 @@ export class GrowingGraph {
     return true
   }
 
-  /** Takes all arcs away but the first `count` that were added. */
+  /** Removes all added arcs except the first `count`. */
   shrinkTo(count: number): void {
     const [forward, backward] = [this.#forward, this.#backward]
     for (let arc = this.added - 1; arc >= count; arc--) {
@@ -102,7 +105,7 @@ export class GrowingGraph {
     this.moved.length = 0
   }
 
-  /** Whether there is a walk, of no arc or more: a search from both ends, which is over as soon as either comes to its end. */
+  /** Returns whether there is a path, possibly empty, using a bidirectional search that stops as soon as either side is exhausted. */
   reaches(from: number, to: number): boolean {
     if (from === to) return true
     const start = this.place[from] as number
@@ -116,7 +119,7 @@ export class GrowingGraph {
     return false
   }
 
-  /** @returns the mark of the search */
+  /** Starts a search at `node` and returns its mark. */
   #begin(side: Side, node: number): number {
     side.found[0] = node
     side.count = 1
@@ -125,7 +128,7 @@ export class GrowingGraph {
     return this.#lastMark
   }
 
-  /** Follows the arcs of the next node, up to a place in the order; true if one leads to a node with the mark that is sought. */
+  /** Expands the next queued node, skipping nodes beyond position `limit`. Returns true on reaching a node marked `sought`. */
   #expand(side: Side, limit: number, mark: number, sought: number): boolean {
     const node = side.found[side.expanded++] as number
     const { rows, latest, before, end } = side
@@ -147,14 +150,14 @@ export class GrowingGraph {
   }
 
   /**
-   * The labels on a walk that has as few arcs with costly labels as possible; there must be one.
-   * @param cost of a label: 0 or 1; arcs that were there from the beginning are free
+   * Returns the labels of the added arcs on a cheapest path, found by 0-1 BFS. A path must exist.
+   * @param cost the cost of a label; initial arcs are free
    */
   labelsOfWalk(from: number, to: number, cost: (label: number) => 0 | 1): number[] {
     const limit = this.place[to] as number
     this.#lastMark++
     this.#approach(from, 0, -1, -1, limit)
-    // Nodes at this distance, and those that are one further.
+    // `near` holds the nodes at the current distance, and `far` those at the next.
     let near = [from]
     for (let distance = 0; near.length > 0; distance++) {
       const far: number[] = []
@@ -167,7 +170,7 @@ export class GrowingGraph {
     throw new Error('internal error: labelsOfWalk is asked only where there is a walk')
   }
 
-  /** Follows all arcs of a node, and adds what they lead to, unless it was as near before, to those at its distance or one further. */
+  /** Relaxes the arcs of a node, and queues each improved target in `near` or `far` according to the arc's cost. */
   #approachNext(node: number, limit: number, cost: (label: number) => 0 | 1, near: number[], far: number[]): void {
     const { rows, latest, before, end } = this.#forward
     const distance = this.#distance[node] as number
@@ -183,7 +186,7 @@ export class GrowingGraph {
     }
   }
 
-  /** Whether a node is nearer by this arc than it was. */
+  /** Records a path to `node` and returns true, if it is the cheapest so far and the node is within `limit`. */
   #approach(node: number, distance: number, parent: number, label: number, limit: number): boolean {
     if ((this.place[node] as number) > limit) return false
     if (this.#mark[node] === this.#lastMark && (this.#distance[node] as number) <= distance) return false
@@ -203,16 +206,16 @@ export class GrowingGraph {
     return labels
   }
 
-  /** Makes room for an arc from `tail` to `head`, which comes before it in the order; false if `head` reaches `tail`. */
+  /** Moves `tail` before `head` in the topological order. Returns false, changing nothing, if `head` reaches `tail`. */
   #reorder(tail: number, head: number): boolean {
     const { place } = this
     const tailMark = ++this.#lastMark
     this.#mark[tail] = tailMark
     const after = this.#reachedBy(this.#forward, head, place[tail] as number, tailMark)
     if (after === null) return false
-    // Whatever leads to the tail and from the head would have been found by now.
+    // This search cannot fail: a node between head and tail would have revealed the cycle above.
     const before = this.#reachedBy(this.#backward, tail, place[head] as number, this.#lastMark) as Int32Array
-    // The same places as before, but first for what leads to the tail.
+    // Reuse the same positions, giving the lowest to the nodes that reach the tail.
     const moved = new Int32Array(before.length + after.length)
     moved.set(before)
     moved.set(after, before.length)
@@ -228,7 +231,7 @@ export class GrowingGraph {
     this.moved.push(node)
   }
 
-  /** What a node leads to up to a place in the order, in that order; `null` if that includes a node with the mark that is sought. */
+  /** Returns the nodes reachable without passing position `limit`, sorted by position, or null if one is marked `sought`. */
   #reachedBy(side: Side, node: number, limit: number, sought: number): Int32Array | null {
     const mark = this.#begin(side, node)
     while (side.expanded < side.count) if (this.#expand(side, limit, mark, sought)) return null

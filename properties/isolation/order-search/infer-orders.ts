@@ -1,7 +1,10 @@
 /**
- * Orders of runs that follow from what is known: a run comes before another if the other way round would close a forbidden walk. What
- * follows is added to the graph, and so on until nothing new does (the pruning of Tan et al., Cobra, OSDI 2020, and of Huang et al.,
- * PolySI, VLDB 2023, along chains instead of for each pair).
+ * Prunes the search by deriving forced orders between runs. Run A must precede run B if the opposite order would close a forbidden walk.
+ * Each derived order adds arcs to the graph, and rounds repeat until a fixed point. This is the pruning of Cobra (Tan et al., OSDI 2020)
+ * and PolySI (Huang et al., VLDB 2023), applied per chain instead of per pair.
+ *
+ * Invariants: every derived order holds in all version orders that satisfy the level, so a cycle refutes the level. A round uses only the
+ * arcs that existed when it began, so justifications are never circular.
  */
 import type { Budget } from '../../../core/budget.ts'
 import { type Chains, Clocks, chainsOf, latestFirst } from '../graph/chains.ts'
@@ -12,23 +15,23 @@ import type { NodePairs } from './level-shape.ts'
 import { RunSources } from './run-sources.ts'
 import { sessionsAsChains } from './session-chains.ts'
 
-/** Orders that were found: if `run` did not come before `next`, a walk would be forbidden. */
+/** The derived orders, as parallel arrays: `run[i]` must precede `next[i]`. */
 export interface FoundOrders {
   readonly run: number[]
   readonly next: number[]
-  /** The nodes where the walk begins and ends, and the arc before which are all that it uses. */
+  /** The justification: a walk from `walkFrom` to `walkTo` that uses only the first `arcsBefore` arcs. */
   readonly walkFrom: number[]
   readonly walkTo: number[]
   readonly arcsBefore: number[]
-  /** The first arc that follows from the order; it has all up to that of the next order. */
+  /** The index of the first arc that the order added. Its arcs extend to the next order's first arc. */
   readonly firstArc: number[]
 }
 
-/** What is known of some chains at a time. */
+/** The reachability data for one range of chains. */
 interface Block {
   readonly sources: RunSources
   readonly clocks: Clocks
-  /** How many arcs there were when that was worked out. */
+  /** The number of arcs when the clocks were computed. */
   readonly arcsBefore: number
 }
 
@@ -46,8 +49,8 @@ export class OrderInference {
   }
 
   /**
-   * Goes on until nothing new follows.
-   * @returns whether the orders can be: false if they make a cycle
+   * Derives orders until a fixed point.
+   * @returns false if the graph becomes cyclic, which refutes the level
    * @throws LimitReached
    */
   run(): boolean {
@@ -63,7 +66,7 @@ export class OrderInference {
     }
   }
 
-  /** Finds what follows from the arcs that there are at its beginning. */
+  /** Derives the orders that follow from the arcs present at the start of the round. */
   #round(rows: BareCsr, order: Int32Array): void {
     const { graph } = this
     this.#chains ??= chainsOf(rows, order, sourcesOf(graph), sessionsAsChains(graph))
@@ -83,7 +86,7 @@ export class OrderInference {
     }
   }
 
-  /** Finds runs that come before a run: if they came after it, its last write and the readers of that would come before them. */
+  /** Derives the runs that must precede `run`. A run that followed it would also follow its last writer and that version's readers. */
   #inferBefore(run: number, block: Block): void {
     const { facts, runs, shape, readsOnly } = this.graph
     const { from, to } = runs.readers
@@ -95,7 +98,10 @@ export class OrderInference {
     }
   }
 
-  /** @param closings the walks that are forbidden if the transaction comes before that where they begin */
+  /**
+   * Derives orders from the walks that end at `transaction`.
+   * @param closings the node pairs of the walks that a dependency from `transaction` to the walk's start would make forbidden
+   */
   #inferByWalksTo(transaction: number, run: number, closings: NodePairs, block: Block): void {
     const { sources, clocks } = block
     const key = this.graph.runs.keyOf[run] as number
@@ -127,7 +133,7 @@ export class OrderInference {
     graph.addOrder(run, next)
   }
 
-  /** Whether all arcs that follow from an order are there already, as walks. In layers it is enough that those in the first one are. */
+  /** Returns whether existing paths already imply all arcs of an order. In a layered graph, only arcs from source nodes are checked. */
   #isImplied(run: number, next: number, clocks: Clocks): boolean {
     const { facts, runs, shape, readsOnly } = this.graph
     const { from, to } = runs.readers
@@ -149,7 +155,7 @@ export class OrderInference {
   }
 }
 
-/** Nodes where walks back can begin: of the first writes of runs, where a key has several. */
+/** Marks the nodes at which a closing walk can start: those of each run's first writer, for keys with several runs. */
 function sourcesOf(graph: KnownGraph): Uint8Array {
   const { facts, nodes, runs, shape } = graph
   const isSource = new Uint8Array(nodes)

@@ -1,7 +1,9 @@
 /**
- * What is known of a level's graph (level-shape.ts) before any order of writes is found out: reads, runs, the order of the variant.
- * Nodes of transactions come first, then helper nodes, which stand for many arcs each: barriers between what ended and what began
- * later, and for a key one between the readers of the end of its head and the writes that follow.
+ * The part of a level's graph (level-shape.ts) that does not depend on the order of runs: the known graph of a polygraph. It initially has
+ * the wr edges, the dependencies within runs and from each key's head, `Facts.extra`, and the variant's client order.
+ *
+ * Transaction nodes come first. Helper nodes follow and keep the graph small: one group per real-time moment, and at most one per key
+ * between the readers of its head's last version and the runs that follow.
  */
 import { type EdgeKind, rt, rw, so, ww } from '../edge.ts'
 import type { Facts } from '../facts.ts'
@@ -17,9 +19,9 @@ export class KnownGraph {
   readonly shape: LevelShape
   readonly runs: Runs
   readonly arcs: BareEdgeList
-  /** Of each transaction: 1 if it only reads, and the level asks that. */
+  /** Per transaction: 1 if it is read-only. All zero unless the level distinguishes read-only transactions. */
   readonly readsOnly: Uint8Array
-  /** How many, helpers included. */
+  /** The number of nodes, including helpers. */
   nodes: number
 
   constructor(facts: Facts, shape: LevelShape, order: LevelOrder) {
@@ -44,26 +46,26 @@ export class KnownGraph {
     if (kinds & rt) this.#addRealTime()
   }
 
-  /** The transaction of a node; -1: it is a helper. */
+  /** Returns the transaction of a node, or -1 for a helper node. */
   transactionOf(node: number): number {
     const transaction = Math.floor(node / this.shape.stride)
     return transaction < this.facts.table.count ? transaction : -1
   }
 
-  /** Whether the order of all writes is known. */
+  /** Returns whether the version order is fully determined: no key has more than one run besides its head. */
   isOrdered(): boolean {
     const { runsFrom } = this.runs
     return runsFrom.every((start, key) => key + 1 === runsFrom.length || (runsFrom[key + 1] as number) - start < 2)
   }
 
-  /** Whether a run is the only one of its key, heads aside. */
+  /** Returns whether a run is the only one of its key, apart from the head. */
   isAlone(run: number): boolean {
     const { keyOf, runsFrom } = this.runs
     const key = keyOf[run] as number
     return (runsFrom[key + 1] as number) - (runsFrom[key] as number) === 1
   }
 
-  /** Of each slot its place among those of its key, runs being in a topological order of the nodes. */
+  /** Converts a topological order of the nodes to a version order. Returns each slot's position within its key. */
   ranksBy(order: Int32Array): Int32Array {
     const { facts, runs, shape } = this
     const place = new Int32Array(this.nodes)
@@ -82,18 +84,21 @@ export class KnownGraph {
     return ranks
   }
 
-  /** Adds what follows from one run of a key coming before another: arcs from the last write of the one to the first of the other. */
+  /**
+   * Adds the arcs implied by `run` preceding `next`: ww from the last writer of `run`, and rw from its readers, to the first writer of
+   * `next`.
+   */
   addOrder(run: number, next: number, arcs: BareEdgeList = this.arcs): void {
     this.#addBetween(run, next, this.shape.ww, this.shape.rw, false, arcs)
   }
 
-  /** Adds the walks back that would make those arcs forbidden ones. */
+  /** Adds to `walks` the endpoints of every walk that would be forbidden together with the arcs of `addOrder`. */
   addClosings(run: number, next: number, walks: BareEdgeList): void {
     const { ww, rw } = this.shape.closings
     this.#addBetween(run, next, ww, rw, true, walks)
   }
 
-  /** Those of them that are not the arcs turned round. */
+  /** Like `addClosings`, but omits the walks that would form an ordinary cycle. */
   addWalksBack(run: number, next: number, walks: BareEdgeList): void {
     const { ww, rw } = this.shape.walksBack
     this.#addBetween(run, next, ww, rw, true, walks)
@@ -113,7 +118,7 @@ export class KnownGraph {
     for (let i = from[last] as number; i < (from[last + 1] as number); i++) if (to[i] !== writer) add(rw, to[i] as number)
   }
 
-  /** Which of the four kinds of pairs a dependency has: by who of the two only reads. */
+  /** Returns the `ByReadOnly` index for a dependency from `u` to `v`. */
   #pairing(u: number, v: number): number {
     return 2 * (this.readsOnly[u] as number) + (this.readsOnly[v] as number)
   }
@@ -147,7 +152,10 @@ export class KnownGraph {
     return helper
   }
 
-  /** A helper has the nodes of a transaction that writes; which of them an arc reaches says where it would lead without it. */
+  /**
+   * Adds the arcs from `u` into a helper. A helper has the nodes of a writing transaction, so an arc's target offset is preserved through
+   * it.
+   */
   #addToHelper(kinds: ByReadOnly, u: number, helper: number): void {
     const pairs = kinds[2 * (this.readsOnly[u] as number)] as NodePairs
     for (let i = 0; i < pairs.length; i += 2) this.arcs.add(u * this.shape.stride + (pairs[i] as number), helper + (pairs[i + 1] as number))
@@ -158,7 +166,7 @@ export class KnownGraph {
     for (let i = 1; i < pairs.length; i += 2) this.arcs.add(helper + (pairs[i] as number), v * this.shape.stride + (pairs[i] as number))
   }
 
-  /** Reads, and what is within runs. */
+  /** Adds the wr edges, and the ww and rw edges between consecutive slots of a run. */
   #addSlots(): void {
     const { facts, runs } = this
     const { from, to } = runs.readers
@@ -174,7 +182,10 @@ export class KnownGraph {
     }
   }
 
-  /** From what was there before to the head of a key, and from the end of the head, or from what was there before, to all other runs. */
+  /**
+   * Orders a key's initial version before its head, and the end of the head (or the initial version, if there is none) before all other
+   * runs.
+   */
   #addHead(key: number): void {
     const { facts, runs } = this
     const head = runs.headFirst[key] as number
@@ -202,7 +213,7 @@ export class KnownGraph {
     return to.subarray(from[place], from[place + 1])
   }
 
-  /** Where transactions that only read count apart, they also need arcs to and from the nearest of their session that write. */
+  /** Adds session order. If the level distinguishes read-only transactions, each is also linked to the nearest writers in its session. */
   #addSessions(): void {
     const previous = previousInSession(this.facts)
     const previousWriter = this.shape.distinguishesReadOnly ? previousInSession(this.facts, (t) => this.readsOnly[t] === 0) : previous
@@ -217,7 +228,7 @@ export class KnownGraph {
     }
   }
 
-  /** A helper for each moment: what ended before it leads there, and from there to the next one and to what begins before that. */
+  /** Adds real-time order through one helper per moment (see `Moments`). */
   #addRealTime(): void {
     const { count, afterEnd, untilBegin } = momentsOf(this.facts)
     const { dep, stride } = this.shape

@@ -1,4 +1,4 @@
-/** Walks between the layers of a level's graph (level-shape.ts), from a transaction's first node to its second. */
+/** Detects the forbidden walks of a layered graph (level-shape.ts): those from a transaction's node 0 to its node 1. */
 import type { Budget } from '../../../core/budget.ts'
 import { type Chains, Clocks, chainsOf, latestFirst } from '../graph/chains.ts'
 import type { BareCsr } from '../graph/edge-list.ts'
@@ -9,8 +9,8 @@ import type { KnownGraph } from './known-graph.ts'
 import { sessionsAsChains } from './session-chains.ts'
 
 /**
- * A transaction that has such a walk; -1 if none has. Such a walk is a cycle of transactions, so only
- * strong components of those are looked at. The graph has no cycles.
+ * Returns a transaction with such a walk, or -1. The graph must be acyclic. Merging each transaction's nodes turns the walk into a cycle,
+ * so only the strongly connected components of the merged graph are searched.
  * @throws LimitReached
  */
 export function transactionBetweenLayers(graph: KnownGraph, budget: Budget): number {
@@ -57,7 +57,7 @@ function firstBetween(graph: KnownGraph, rows: BareCsr, isSource: Uint8Array, su
   return -1
 }
 
-/** The number of the transaction or helper that an end of an arc belongs to. */
+/** Returns the transaction or helper that owns one end of an arc. */
 function wholeOf({ shape }: KnownGraph, ends: Int32Array, arc: number): number {
   return Math.floor((ends[arc] as number) / shape.stride)
 }

@@ -1,57 +1,57 @@
 /**
- * Each level as a graph in which it forbids cycles. A transaction is `stride` nodes there, and each dependency one edge or a few between
- * them, its arcs.
+ * Encodes each strong level as a graph that must be acyclic, in the notation of level.ts. A transaction becomes `stride` nodes, and a
+ * dependency becomes one or more edges between them, called arcs.
  *
- *     serializable        one node. acyclic(D ∪ RW) as it stands.
- *     snapshot-isolation  start (0) and commit (1), an arc from start to commit; D leads from commit to start, RW from start to
- *                         commit. What leaves a commit is D only, what leaves a start is RW or the arc to its commit: so walks from
- *                         commit to commit are those of D ; RW?, and the graph has a cycle exactly if D ; RW? has.
- *     prefix              likewise, but WW leads from commit to commit: walks between commits are those of (WR ∪ O) ; RW? ∪ WW.
- *     parallel-…          two layers: D leads from a layer to itself, RW from the first (0) to the second (1). A cycle of D+ ; RW? is a
- *                         cycle in the first layer or a walk from a transaction's first node to its second.
- *     update-serializable those that write have a node in a layer before any that does not (0), after it (1), and in a graph of D
- *                         alone (2), which read committed asks to be acyclic too. One that does not write has a node between the
- *                         layers (0) and one in the graph of D (2). A cycle is one in a layer, or a walk from 0 to 1 of a transaction.
+ * - Serializable: one node, so the condition is acyclic(D ∪ RW) directly.
+ * - Snapshot isolation: a start node (0) with an arc to a commit node (1). D leads from commit to start, and RW from start to commit. Walks
+ *   between commits are then exactly those of D ; RW?.
+ * - Prefix: likewise, but WW leads from commit to commit, so walks between commits are those of (WR ∪ O) ; RW? ∪ WW.
+ * - Parallel snapshot isolation: two layers. D stays within a layer, and RW leads from layer 0 to layer 1. A cycle of D+ ; RW? is either a
+ *   cycle in layer 0 or a walk from a transaction's node 0 to its node 1.
+ * - Update serializable: a writer has a node before any read-only transaction (0), one after it (1), and one in a copy of D (2), which read
+ *   committed requires to be acyclic. A read-only transaction has a node between the layers (0) and one in the copy of D (2). A violation
+ *   is a cycle within a layer or a walk from a transaction's node 0 to its node 1.
  *
- * Of the last two, walks between the nodes of one transaction are forbidden beside cycles: `closings` of a dependency from u to v are
- * the walks from v back to u that would make it a forbidden one, cycles among them.
+ * The last two are layered: they forbid those walks as well as cycles. The closings of a dependency from u to v are all the walks from v
+ * back to u that would complete a forbidden cycle or walk.
  */
 import type { LevelBase } from '../level.ts'
 
-/** The levels that are NP-complete to decide where the order of the writes is not known (Biswas and Enea, OOPSLA 2019). */
+/** The levels that are NP-complete to check if the version order is unknown (Biswas and Enea, OOPSLA 2019). */
 export type StrongBase = Extract<
   LevelBase,
   'prefix' | 'parallel-snapshot-isolation' | 'snapshot-isolation' | 'update-serializable' | 'repeatable-read' | 'serializable'
 >
 
-/** Pairs of nodes, one after another: which of the first transaction, which of the second. */
+/** A flat list of pairs of node offsets: the source's offset within its transaction, then the target's. */
 export type NodePairs = readonly number[]
 
-/** By whether the first transaction only reads (2) plus whether the second does (1). */
+/** Node pairs for a dependency, indexed by 2 if its source is read-only plus 1 if its target is. */
 export type ByReadOnly = readonly [NodePairs, NodePairs, NodePairs, NodePairs]
 
+/** The rules that translate transactions and dependencies into the graph of one level. */
 export interface LevelShape {
-  /** How many nodes a transaction has. */
+  /** The number of nodes per transaction. */
   readonly stride: number
-  /** Which of them is when it writes: those of the writes of a key are in the order of the writes. */
+  /** The offset of the node whose topological position determines the version order. */
   readonly writeNode: number
-  /** Between the nodes of each transaction. */
+  /** The arcs between a transaction's own nodes. */
   readonly inner: NodePairs
-  /** Of WR and O. */
+  /** The arcs of a WR or O dependency. */
   readonly dep: ByReadOnly
   readonly ww: ByReadOnly
   readonly rw: ByReadOnly
-  /** Walks back, from a node of the second transaction to one of the first. */
+  /** The closings of a dependency, each from a node of its target to a node of its source. */
   readonly closings: { readonly ww: ByReadOnly; readonly rw: ByReadOnly }
-  /** Those of them that are not arcs turned round, and so no cycles. */
+  /** The closings that are not simply reversed arcs, and which cycle detection therefore misses. */
   readonly walksBack: { readonly ww: ByReadOnly; readonly rw: ByReadOnly }
-  /** Of each node of a transaction: whether walks back can begin there. */
+  /** Per node offset: whether a closing can start there. */
   readonly isSource: readonly boolean[]
   /** Whether walks from node 0 to node 1 of a transaction are forbidden. */
   readonly hasLayers: boolean
-  /** Whether a transaction that reads a version and overwrites it lets no other write come between. */
+  /** Whether a transaction's write must directly follow the version that it read, which is so if the level forbids lost updates. */
   readonly hasRuns: boolean
-  /** Whether it matters which transactions only read. */
+  /** Whether read-only transactions get different arcs. */
   readonly distinguishesReadOnly: boolean
 }
 

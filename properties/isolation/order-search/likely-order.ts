@@ -1,8 +1,10 @@
 /**
- * A topological order of what is known that is likely to fulfil the level, so that a search which begins with it has little to mend. The
- * history is run as a store would: a transaction that only reads as soon as what it read is there; a write not before all have read the
- * version that it overwrites; of a level that forbids concurrent writes of a key, one writer of a key at a time. Else transactions go
- * in order of time, or, where the history says nothing of it, as if all sessions had taken equally long. Where all wait, the first goes on.
+ * A heuristic initial order for the solver: a topological order of the known graph that is likely to satisfy the level.
+ *
+ * It simulates a store. A read-only transaction runs as soon as its predecessors have. A write waits for all readers of the version that it
+ * overwrites. Under snapshot isolation, a key has one active writer at a time. Otherwise transactions run in time order or, without times,
+ * by their relative progress in their sessions. If every candidate is blocked, the earliest proceeds anyway. The heuristic affects only
+ * speed, not the verdict.
  */
 import { Heap } from '../../../core/heap.ts'
 import { initialSlot } from '../facts.ts'
@@ -11,12 +13,15 @@ import type { TransactionTable } from '../table/transaction-table.ts'
 import { type WrittenSlots, writtenSlots } from '../written-slots.ts'
 import type { KnownGraph } from './known-graph.ts'
 
-/** @param rows the arcs of the graph, which has no cycle */
+/**
+ * Returns the nodes in a topological order that is likely to satisfy the level.
+ * @param rows the arcs of `graph`, which must be acyclic
+ */
 export function likelyOrder(graph: KnownGraph, rows: BareCsr): Int32Array {
   return new Run(graph, rows).order()
 }
 
-/** Of a node: it waits for those before it or for what it would overtake, or it is in the order. */
+/** Node states. A node starts at 0, is ready once its predecessors are done, and is parked while it waits for readers or a lock. */
 const isReady = 1
 const isParked = 2
 const isDone = 3
@@ -25,25 +30,25 @@ class Run {
   readonly #graph: KnownGraph
   readonly #rows: BareCsr
   readonly #slots: WrittenSlots
-  /** Which node of a transaction is when its writes take effect; its reads do at the first. */
+  /** The offset of the node at which a transaction's writes take effect. Its reads happen at offset 0. */
   readonly #writeAt: number
   readonly #locks: boolean
   readonly #incoming: Int32Array
   readonly #state: Uint8Array
   readonly #ready: Heap
-  /** All that are parked, and some that have gone on since. */
+  /** All parked nodes, plus stale entries for nodes that have since been woken. */
   readonly #parked: Heap
   readonly #isListed: Uint8Array
   readonly #order: Int32Array
   #found = 0
-  /** Of each version, initial ones after the slots: how many are to read it. */
+  /** Per version (slots, then initial versions): the number of readers that have not run yet. */
   readonly #pending: Int32Array
-  /** Of each read: 1 if it is the first of its version by its transaction. */
+  /** Per read: 1 if it is its transaction's first read of that version, and so counts in `#pending`. */
   readonly #counts: Uint8Array
-  /** Of each key: its version now, and who is about to write it. */
+  /** Per key: its current version, and the transaction that holds its write lock (or -1). */
   readonly #current: Int32Array
   readonly #writing: Int32Array
-  /** Of each version, and then of each key: who waits for its readers, and for its writer; a list by `#next`. */
+  /** Wait lists linked through `#next`: one per version for its readers to finish, then one per key for its write lock. */
   readonly #waiting: Int32Array
   readonly #next: Int32Array
 
@@ -106,7 +111,7 @@ class Run {
     return readSlot[read] === initialSlot ? slots + (readKey[read] as number) : (readSlot[read] as number)
   }
 
-  /** What a node has to wait for: an index of `#waiting`; -1: nothing. */
+  /** Returns the index of the wait list that a node must join, or -1 if it can run. */
   #obstacleTo(node: number): number {
     const { facts, shape } = this.#graph
     const t = this.#graph.transactionOf(node)
@@ -122,7 +127,7 @@ class Run {
     return -1
   }
 
-  /** 1 if a transaction is among those that are to read a version; 0 else, or if it has read it. */
+  /** Returns 1 if `t` is itself one of the version's pending readers, and 0 otherwise. */
   #ownReads(t: number, version: number): 0 | 1 {
     const { readsFrom } = this.#graph.facts
     if (this.#writeAt !== 0) return 0
@@ -187,7 +192,7 @@ class Run {
       const version = this.#versionOf(read)
       const left = (this.#pending[version] as number) - 1
       this.#pending[version] = left
-      // The last one may be that which waits.
+      // Wake at 1 as well, because the last reader may be the waiting writer.
       if (left <= 1) this.#wake(version)
     }
   }
@@ -211,7 +216,7 @@ class Run {
   }
 }
 
-/** Of each node: when it comes, if nothing is against it. */
+/** Returns each node's scheduling priority. Lower values run first. */
 function prioritiesOf({ facts, nodes, shape }: KnownGraph, { from }: WrittenSlots): Float64Array {
   const { table } = facts
   const lengths = new Float64Array(table.sessions.length)
@@ -222,7 +227,7 @@ function prioritiesOf({ facts, nodes, shape }: KnownGraph, { from }: WrittenSlot
   for (let t = 0; t < table.count; t++) {
     const session = table.session[t] as number
     if (session !== -1) seen[session] = (seen[session] as number) + 1
-    // One that only reads never waits for others than those before it.
+    // Read-only transactions keep priority -1, so they run as soon as their predecessors have.
     if (from[t] === from[t + 1]) continue
     const share = session === -1 ? t / table.count : (seen[session] as number) / (lengths[session] as number)
     for (let at = 0; at < shape.stride; at++)

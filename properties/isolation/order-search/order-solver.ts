@@ -1,8 +1,18 @@
 /**
- * Decides whether pairs of runs can be ordered so that nothing forbidden arises: conflict-driven clause learning (Marques-Silva and
- * Sakallah, GRASP, 1999; Eén and Sörensson, MiniSat, 2003) without any clauses to begin with: all that it knows it learns from what
- * the theory refuses (Bayless et al., SAT modulo monotonic theories, AAAI 2015). Sound and complete: each clause is a consequence, and
- * an order of all pairs without a conflict fulfils the level.
+ * A CDCL solver that searches for an order of runs with no forbidden cycle or walk (Marques-Silva and Sakallah, GRASP, 1999; Eén and
+ * Sörensson, MiniSat, 2003). It starts with no clauses and learns them from the conflicts that `OrderTheory` reports (Bayless et al., SAT
+ * modulo monotonic theories, AAAI 2015).
+ *
+ * Variable v is a pair of runs of one key, and literals 2v and 2v + 1 are its two orders. The theory creates variables lazily.
+ *
+ * Invariants:
+ *
+ * - The theory holds exactly the first `#asserted` literals of the trail, and their arcs leave its graph acyclic.
+ * - Before each decision, the whole trail has been propagated and asserted.
+ * - Every learned clause follows from theory lemmas by resolution, so a conflict at level 0 refutes the level.
+ * - The result is `solved` only if every variable is assigned and the theory needs no new one. Its topological order then gives a version
+ *   order that satisfies the level.
+ * - Learned units are stored in `#units` and reasserted at each restart, because chronological backtracking may assign them above level 0.
  */
 import type { Budget } from '../../../core/budget.ts'
 import { extended } from '../../../core/growing-array.ts'
@@ -11,11 +21,12 @@ import { Clauses } from './clauses.ts'
 import { Derivations } from './derivations.ts'
 import type { OrderTheory } from './order-theory.ts'
 
+/** The outcome of a search: satisfiable, unsatisfiable, work limit exceeded, or budget exhausted. */
 export type SolverEnd = 'solved' | 'contradiction' | 'given up' | 'time' | 'memory'
 
 const restartUnit = 10
 const learnedAtFirst = 4000
-/** Levels that are worth being gone back at once. */
+/** A backjump over more than this many decision levels is replaced by chronological backtracking. */
 const farLevels = 50
 const stepsBetweenLooks = 1 << 21
 
@@ -25,24 +36,24 @@ export class OrderSolver {
   readonly #theory: OrderTheory
   readonly #budget: Budget
   #variables = 0
-  /** Of each literal: 1 if it is true, -1 if it is false. */
+  /** Per literal: 1 if true, -1 if false and 0 if unassigned. */
   #value = new Int8Array(0)
   #level = new Int32Array(0)
-  /** Of each variable: the clause that it follows from, or -1. */
+  /** Per variable: the clause that implied it, or -1. */
   #reason = new Int32Array(0)
   #trail = new Int32Array(0)
   #trailLength = 0
-  /** How much of the trail clauses have seen, and how much of it the theory. */
+  /** The lengths of the trail prefixes that have been unit-propagated and asserted to the theory. */
   #propagated = 0
   #asserted = 0
-  /** Where in the trail each decision is. */
+  /** Per decision level: the trail index of its decision. */
   readonly #decided: number[] = []
   readonly #clauses: Clauses = new Clauses()
   #learned: number[] = []
   #learnedMax = learnedAtFirst
   readonly #heap: ActivityHeap = new ActivityHeap()
   readonly #derivations: Derivations
-  /** Of variables that follow from a clause with no other literal: that literal, and the derivation of the clause. */
+  /** The learned unit clauses and their derivations, by variable. */
   readonly #units = new Map<number, { readonly literal: number; readonly derivation: number }>()
   #contradiction = -1
   #seen = new Uint8Array(0)
@@ -56,13 +67,19 @@ export class OrderSolver {
     this.#derivations = new Derivations(budget.bytes / 4)
   }
 
-  /** Of a contradiction: sets of literals that the theory refuses, which together leave no way out; null if that was too much to keep. */
+  /**
+   * After a contradiction, returns theory lemmas (sets of incompatible literals) that together exclude every assignment. Returns null if
+   * there was no contradiction or the derivation log overflowed.
+   */
   lemmas(): number[][] | null {
     if (this.#contradiction === -1 || !this.#derivations.isComplete) return null
     return this.#derivations.lemmasOf(this.#contradiction, (variable) => this.#antecedentsOf(variable))
   }
 
-  /** @param workMax after how much work, in arcs looked at, or somewhat more, it gives up */
+  /**
+   * Searches with Luby restarts.
+   * @param workMax the work limit, measured roughly in arcs examined and checked only at restarts
+   */
   solve(workMax: number = Number.POSITIVE_INFINITY): SolverEnd {
     for (let restarts = 0; ; restarts++) {
       if (this.#work() > workMax) return 'given up'
@@ -74,7 +91,7 @@ export class OrderSolver {
     }
   }
 
-  /** Searches until there have been so many conflicts. */
+  /** Searches until there is a result, or returns null after `conflictsMax` conflicts. */
   #searchFor(conflictsMax: number): SolverEnd | null {
     for (let conflicts = 0; conflicts < conflictsMax; ) {
       if (this.#isTimeToLook()) {
@@ -92,7 +109,7 @@ export class OrderSolver {
         this.conflicts++
         const units = this.#units.size
         if (!this.#learn(conflict)) return 'contradiction'
-        // What follows by itself is found once, and no sign of a search that has lost its way.
+        // A conflict that yields a new unit clause is permanent progress, so it does not count towards a restart.
         if (this.#units.size === units) conflicts++
       }
     }
@@ -191,7 +208,7 @@ export class OrderSolver {
     }
   }
 
-  /** Learns the clause of the first unique implication point, goes back to where it says something, and follows it; false: it cannot be. */
+  /** Learns the first-UIP clause of a conflict, backtracks and asserts it. Returns false if that refutes the level. */
   #learn({ literals, derivation }: Conflict): boolean {
     const level = this.#decided.length
     const learned = [-1]
@@ -230,7 +247,9 @@ export class OrderSolver {
     return this.#follow(kept, this.#derivations.addResolution(antecedents))
   }
 
-  /** Whether a literal of a clause follows from the others; if so by what. */
+  /**
+   * Returns whether the other literals of the learned clause make `literal` redundant. If so, appends the justification to `antecedents`.
+   */
   #isRedundant(literal: number, antecedents: number[]): boolean {
     const reason = this.#reason[literal >> 1] as number
     if (reason === -1) return false
@@ -241,7 +260,7 @@ export class OrderSolver {
     return true
   }
 
-  /** @returns false if it contradicts what is known */
+  /** Stores a learned clause, backtracks and enqueues its first literal. Returns false if it contradicts an earlier unit clause. */
   #follow(learned: number[], derivation: number): boolean {
     const literal = learned[0] as number
     if (learned.length === 1) {
@@ -252,7 +271,7 @@ export class OrderSolver {
       }
       this.#units.set(literal >> 1, { literal, derivation })
       this.#backNear(0)
-      // Above level 0 it stands there as one that follows from a clause; that is watched by nobody.
+      // Above level 0, conflict analysis needs a reason for the literal, so store it as an unwatched unit clause.
       if (this.#decided.length === 0) this.#addUnits()
       else this.#enqueue(literal, this.#clauses.add(learned, 1, derivation))
       return true
@@ -271,15 +290,15 @@ export class OrderSolver {
   }
 
   /**
-   * Goes back to a level, or only by one where that level is far away: most decisions in between have nothing to do with the conflict,
-   * and would be made again (Nadel and Ryvchin, Chronological backtracking, SAT 2018).
+   * Backjumps to `level`, or undoes only one level if `level` is far away. Most decisions in between are unrelated to the conflict and
+   * would be repeated (Nadel and Ryvchin, Chronological backtracking, SAT 2018).
    */
   #backNear(level: number): void {
     const previous = this.#decided.length - 1
     this.#backTo(previous - level > farLevels ? previous : level)
   }
 
-  /** At level 0: what is true whatever is decided. */
+  /** Enqueues the unassigned unit clauses. Call only at level 0. */
   #addUnits(): void {
     for (const { literal } of this.#units.values()) if (this.#value[literal] === 0) this.#enqueue(literal, -1)
   }
@@ -288,7 +307,9 @@ export class OrderSolver {
     return this.#level[(literal as number) >> 1] as number
   }
 
-  /** Forgets the half of the clauses that tie the most decisions together; at level 0, where only few are reasons. */
+  /**
+   * Deletes the half of the learned clauses with the highest LBD, except reasons and those with an LBD of at most 2. Call only at level 0.
+   */
   #forgetHalf(): void {
     const clauses = this.#clauses
     const reasons = new Set(Array.from(this.#trail.subarray(0, this.#trailLength), (literal) => this.#reason[literal >> 1] as number))
@@ -303,7 +324,7 @@ export class OrderSolver {
     this.#learnedMax = Math.max(this.#learnedMax * 1.1, 1.5 * kept.length)
   }
 
-  /** Of a variable that is decided without any decision. */
+  /** Returns the antecedents of a variable assigned at level 0, encoded for `Derivations`. */
   #antecedentsOf(variable: number): number[] {
     const unit = this.#units.get(variable)
     if (unit !== undefined) return [unit.derivation]
@@ -313,7 +334,7 @@ export class OrderSolver {
   }
 }
 
-/** Of which no literal is true. */
+/** A clause whose literals are all false. */
 interface Conflict {
   readonly literals: readonly number[]
   readonly derivation: number
@@ -323,7 +344,7 @@ function asVariable(literal: number): number {
   return -1 - (literal >> 1)
 }
 
-/** 1 1 2 1 1 2 4 1 1 2 ...: restarts after so many units of work lose no more than a logarithm (Luby et al., 1993). */
+/** Returns term `i` of 1 1 2 1 1 2 4 ..., a restart schedule within a logarithmic factor of optimal (Luby et al., 1993). */
 function luby(i: number): number {
   for (let k = 1; ; k++) {
     if (i === 2 ** k - 2) return 2 ** (k - 1)

@@ -1,4 +1,15 @@
-/** What orders of pairs of runs mean for the graph of a level: which of them cannot be true together. */
+/**
+ * The acyclicity theory of `OrderSolver`. It translates each literal into arcs of the level's graph, and explains conflicts.
+ *
+ * Invariants:
+ *
+ * - `graph` holds the known arcs plus those of the asserted literals, each labelled with its literal, and is acyclic.
+ * - A failed `assert` leaves the arcs unchanged.
+ * - The graph's topological order defines a candidate version order. Only runs that are adjacent in it need checking, since the other
+ *   dependencies follow by transitivity.
+ * - An adjacent pair needs a variable only if one of its arcs contradicts the topological order, or if the level is layered.
+ * - A key is rechecked only if one of its readers or writers has moved in the order.
+ */
 import { GrowingArray } from '../../../core/growing-array.ts'
 import { BareEdgeList } from '../graph/edge-list.ts'
 import { type WrittenSlots, writtenSlots } from '../written-slots.ts'
@@ -8,19 +19,19 @@ import { RunPairs } from './run-pairs.ts'
 
 export class OrderTheory {
   readonly graph: GrowingGraph
-  /** Those of which the order has been asked. */
+  /** The pairs of runs that have become solver variables. */
   readonly pairs: RunPairs
   readonly #known: KnownGraph
   readonly #written: WrittenSlots
-  /** Keys whose runs may be in another order than they were, or of which that has not been looked at yet. */
+  /** The dirty keys: those not yet checked, or whose readers or writers have moved since. */
   readonly #touched: GrowingArray
   readonly #isTouched: Uint8Array
-  /** How many arcs had been added before each literal that was asserted. */
+  /** Per asserted literal: the number of added arcs before it, for backtracking. */
   readonly #addedBefore: number[] = []
   readonly #arcs = new BareEdgeList(16)
   readonly #walks = new BareEdgeList(16)
 
-  /** @param order a topological order of what is known */
+  /** @param order a topological order of the known graph */
   constructor(known: KnownGraph, order: Int32Array) {
     const keys = known.runs.runsFrom.length - 1
     this.#known = known
@@ -33,9 +44,8 @@ export class OrderTheory {
   }
 
   /**
-   * Adds pairs of runs whose order has to be decided, for they are neighbours in the order of the graph, but not all that would follow
-   * from their order agrees with it. All pairs so far are decided.
-   * @returns whether there are any; else the order of the graph fulfils the level
+   * Creates a variable for each adjacent pair of runs that needs one. Call only when all existing variables are asserted.
+   * @returns false if there are none, in which case the topological order satisfies the level
    */
   addOpenPairs(): boolean {
     this.#touchMoved()
@@ -46,16 +56,16 @@ export class OrderTheory {
       this.#collectOpenPairsOf(key, open)
     }
     this.#touched.length = 0
-    // Neighbours have to do with one another, and are decided one after another.
+    // Number the variables in topological order, so that related pairs are decided consecutively.
     open.sort(([a], [b]) => this.#placeOf(a) - this.#placeOf(b))
     for (const [run, next] of open) this.pairs.add(run, next)
     return open.length > 0
   }
 
   /**
-   * Adds what follows from a literal.
-   * @param cost of a literal in the reason for a conflict: 0 or 1
-   * @returns null, or literals asserted before that cannot be true together with this one, which is then not asserted
+   * Adds the arcs of a literal, unless they would close a forbidden cycle or walk.
+   * @param cost the cost of including a literal in a conflict; the cheapest explanation is returned
+   * @returns null on success, or else the literals on the closing walk, which cannot all be true together with this one
    */
   assert(literal: number, cost: (literal: number) => 0 | 1): number[] | null {
     const { graph } = this
@@ -82,19 +92,19 @@ export class OrderTheory {
     return null
   }
 
-  /** Takes back the literals asserted after the first `count`. */
+  /** Retracts all asserted literals except the first `count`. */
   shrinkTo(count: number): void {
     if (count >= this.#addedBefore.length) return
     this.graph.shrinkTo(this.#addedBefore[count] as number)
     this.#addedBefore.length = count
   }
 
-  /** Which literal of a pair agrees with the order of the graph: that with the run first which now is. */
+  /** Returns the literal of a pair that agrees with the current topological order, as the solver's preferred phase. */
   likely(pair: number): number {
     return this.#placeOf(this.pairs.earlier(2 * pair)) < this.#placeOf(this.pairs.later(2 * pair)) ? 2 * pair : 2 * pair + 1
   }
 
-  /** The nodes in a topological order of all that is asserted. */
+  /** Returns the nodes in a topological order of the known and asserted arcs. */
   order(): Int32Array {
     const order = new Int32Array(this.graph.place.length)
     for (let node = 0; node < order.length; node++) order[this.graph.place[node] as number] = node
@@ -114,7 +124,7 @@ export class OrderTheory {
     for (let i = 1; i < sorted.length; i++) {
       const run = sorted[i - 1] as number
       const next = sorted[i] as number
-      // In layers walks count too, which only literals tell.
+      // A topological order does not rule out walks between layers. Only `assert` checks those, so layered levels need every pair.
       const isOpen = this.#known.shape.hasLayers || !this.#agrees(run, next)
       if (isOpen && !this.pairs.has(run, next)) open.push([run, next])
     }
@@ -131,7 +141,7 @@ export class OrderTheory {
     return true
   }
 
-  /** Keys that a transaction which has moved reads or writes. */
+  /** Marks as dirty every key that a repositioned transaction reads or writes. */
   #touchMoved(): void {
     const { facts } = this.#known
     const { moved } = this.graph

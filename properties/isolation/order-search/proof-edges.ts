@@ -1,10 +1,10 @@
-/** Every dependency of a few transactions, pair by pair, and the order of two writes that it follows from where that is not known. */
+/** Enumerates all pairwise dependencies among a few transactions, each with the write order that it relies on. */
 import { type EdgeKind, rw, wr, ww } from '../edge.ts'
 import type { Facts } from '../facts.ts'
 import { kindsOfOrder, orderBetween } from '../graph/client-order.ts'
 import type { LevelOrder } from '../level.ts'
 
-/** The write of one slot of a key comes before that of another. */
+/** States that slot `first` precedes slot `second` in the version order of `key`. */
 export interface SlotOrder {
   readonly key: number
   readonly first: number
@@ -16,13 +16,13 @@ export interface ProofEdge {
   readonly to: number
   readonly kind: EdgeKind
   readonly key: number
-  /** The order that it follows from; null if it is known. */
+  /** The assumed or derived order that implies this edge, or null if the edge is unconditional. */
   readonly order: SlotOrder | null
 }
 
 /**
- * The dependencies that are known, and the pairs of slots of which either may come first.
- * @param readers of each slot, and then of each key as it was before
+ * Returns the unconditional dependencies, and the pairs of slots whose order is open.
+ * @param readers the readers of each slot, followed by those of each key's initial version
  */
 export function knownEdges(
   facts: Facts,
@@ -49,7 +49,7 @@ export function knownEdges(
   return { edges, open }
 }
 
-/** What follows from an order of two slots. */
+/** Returns the ww and rw edges that an order of two slots implies. */
 export function edgesOfOrder({ writer }: Facts, readers: readonly Int32Array[], order: SlotOrder): ProofEdge[] {
   const { key, first, second } = order
   const to = writer[second] as number
@@ -60,7 +60,7 @@ export function edgesOfOrder({ writer }: Facts, readers: readonly Int32Array[], 
   ]
 }
 
-/** Session order and real-time order, of all pairs. */
+/** Returns the session and real-time edges between all pairs of transactions. */
 function orderEdges(facts: Facts, order: LevelOrder): ProofEdge[] {
   const kinds = kindsOfOrder(order, facts)
   const all = [...facts.happened.keys()].filter((t) => facts.happened[t] === 1)

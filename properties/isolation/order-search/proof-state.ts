@@ -1,6 +1,6 @@
 /**
- * A level's graph of a few transactions, for proofs: every dependency by itself, with the order of writes that it follows from, and which
- * orders would close a forbidden cycle. It looks for short cycles and takes its time.
+ * The level's graph for one branch of a proof. Unlike `KnownGraph`, it has an explicit edge for every dependency and no helper nodes, and
+ * each edge records the write order that it relies on. It favours short cycles over speed, so it suits only small cores.
  */
 import type { Budget } from '../../../core/budget.ts'
 import { pushTo } from '../../../core/groups.ts'
@@ -13,7 +13,7 @@ import type { ByReadOnly, LevelShape, NodePairs } from './level-shape.ts'
 import type { CycleProof } from './proof.ts'
 import { edgesOfOrder, knownEdges, type ProofEdge, type SlotOrder } from './proof-edges.ts'
 
-/** An order that has been found out, and the forbidden cycle if it were the other way round. */
+/** A derived order, with the forbidden cycle that the opposite order would close. */
 interface Forced {
   readonly order: SlotOrder
   readonly otherwise: readonly ProofEdge[]
@@ -21,7 +21,7 @@ interface Forced {
 
 interface Arc {
   readonly to: number
-  /** null: between the nodes of a transaction. */
+  /** null for an arc between the nodes of one transaction. */
   readonly edge: ProofEdge | null
 }
 
@@ -29,18 +29,18 @@ interface Context {
   readonly facts: Facts
   readonly shape: LevelShape
   readonly readsOnly: readonly boolean[]
-  /** Of each slot, and then of each key as it was before. */
+  /** The readers of each slot, followed by those of each key's initial version. */
   readonly readers: readonly Int32Array[]
   readonly budget: Budget
 }
 
 export class ProofState {
-  /** Pairs of slots of which either may come first, once each. */
+  /** The pairs of slots whose order is undecided, each listed once. */
   open: readonly SlotOrder[]
   readonly #context: Context
   #forced: readonly Forced[]
   #arcs: readonly (readonly Arc[])[]
-  /** Of each node: bits for the nodes that it reaches by an arc or more; null where that is to be worked out again. */
+  /** The cached transitive closure, as a bitset of reachable nodes per node, or null if it must be recomputed. */
   #reached: Int32Array | null = null
 
   private constructor(context: Context, open: readonly SlotOrder[], forced: readonly Forced[], arcs: readonly (readonly Arc[])[]) {
@@ -50,7 +50,7 @@ export class ProofState {
     this.#arcs = arcs
   }
 
-  /** All that it does ends with LimitReached where the budget is used up. */
+  /** Creates the initial state. Its methods throw `LimitReached` when the budget runs out. */
   static of(facts: Facts, shape: LevelShape, order: LevelOrder, budget: Budget): ProofState {
     const writes = new Set(facts.writer)
     const readsOnly = Array.from({ length: facts.table.count }, (_, t) => shape.distinguishesReadOnly && !writes.has(t))
@@ -72,20 +72,20 @@ export class ProofState {
     return new ProofState(this.#context, this.open, this.#forced, this.#arcs)
   }
 
-  /** Takes an order for granted. */
+  /** Assumes an order, as one case of a split. */
   assume(order: SlotOrder): void {
     const { facts, readers } = this.#context
     this.open = this.open.filter((pair) => !isOfSamePair(pair, order))
     this.#add(edgesOfOrder(facts, readers, order))
   }
 
-  /** Adds an order of which the other way round is refused. */
+  /** Adds a derived order. `otherwise` is the forbidden cycle that the opposite order would close. */
   force(order: SlotOrder, otherwise: readonly ProofEdge[]): void {
     this.assume(order)
     this.#forced = [...this.#forced, { order, otherwise }]
   }
 
-  /** A cycle of edges that the level forbids, a short one; null: there is none. */
+  /** Returns a short cycle that the level forbids, or null if there is none. */
   forbiddenCycle(): readonly ProofEdge[] | null {
     const { shape } = this.#context
     const reached = this.#closure()
@@ -101,7 +101,7 @@ export class ProofState {
     return shortest
   }
 
-  /** A forbidden cycle that an order would close, a short one; null: it would not. There is none without it. */
+  /** Returns a short forbidden cycle that `order` would close, or null. The current graph must have no forbidden cycle. */
   refusal(order: SlotOrder): readonly ProofEdge[] | null {
     const { facts, readers, shape } = this.#context
     const reached = this.#closure()
@@ -120,7 +120,7 @@ export class ProofState {
     return shortest
   }
 
-  /** The proof by a forbidden cycle, with those of the orders found out that it rests on. */
+  /** Builds a proof from a forbidden cycle, including only the derived orders that it transitively relies on. */
   proof(cycle: readonly ProofEdge[]): CycleProof {
     const { facts } = this.#context
     const needed = new Set(cycle.map(({ order }) => order))
@@ -166,7 +166,7 @@ export class ProofState {
     return (((reached[from * words + (to >> 5)] as number) >> (to & 31)) & 1) === 1
   }
 
-  /** null: there are cycles. */
+  /** Returns the transitive closure, or null if the graph is cyclic. */
   #closure(): Int32Array | null {
     if (this.#reached !== null) return this.#reached
     const nodes = this.#arcs.length
@@ -189,10 +189,10 @@ export class ProofState {
     return reached
   }
 
-  /** The edges of a shortest walk, of an arc or more, that has fewer than so many; null: there is none. */
+  /** Returns the edges of a shortest non-empty walk, or null if there is none with fewer than `below` edges. */
   #walk(from: number, to: number, below: number): readonly ProofEdge[] | null {
     const parent = new Map<number, { readonly node: number; readonly edge: ProofEdge | null; readonly length: number }>()
-    // Arcs within a transaction are no edges: what they reach comes first.
+    // 0-1 BFS: arcs within a transaction have length zero.
     let near = [from]
     for (let length = 0; near.length > 0 && length < below; length++) {
       const far: number[] = []

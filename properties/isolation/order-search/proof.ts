@@ -1,47 +1,47 @@
-/** Why no order of the writes fulfils a level, so that a person can follow it and a program check it. */
+/** Proofs that no version order satisfies a level, in a form that is both readable and machine-checkable. */
 import type { CycleStep } from '../anomaly.ts'
 
 export type OrderProof = CycleProof | EitherProof | SearchedProof
 
 /**
- * A cycle that the level forbids. Its ww and rw edges follow from known places, from `orders`, or from the cases of the `either` proofs
- * around this one.
+ * A cycle that the level forbids. Its ww and rw edges follow from the known version order, from `orders`, or from the cases of enclosing
+ * `either` proofs.
  */
 export interface CycleProof {
   readonly kind: 'cycle'
   readonly cycle: readonly CycleStep[]
-  /** Each follows from what is known, from those before it, and from the cases around. */
+  /** Derived orders. Each follows from the facts, the earlier entries and the enclosing cases. */
   readonly orders: readonly ForcedWrites[]
 }
 
-/** The write of a key by `first` comes before that by `second`, for otherwise there would be a forbidden cycle. */
+/** States that transaction `first` wrote `key` before `second` did, because the opposite order would close a forbidden cycle. */
 export interface ForcedWrites {
   readonly key: number
   readonly first: number
   readonly second: number
-  /** The cycle, in which the write by `second` comes first. */
+  /** The forbidden cycle that arises if `second` wrote first. */
   readonly otherwise: readonly CycleStep[]
 }
 
-/** Either of two writes of a key comes first; there is no third way. */
+/** A case split on the order of two writes to a key, with a refutation of each case. */
 export interface EitherProof {
   readonly kind: 'either'
   readonly key: number
   readonly first: number
   readonly second: number
-  /** If the write by `first` comes before that by `second`. */
+  /** The refutation of the case in which `first` wrote before `second`. */
   readonly ifBefore: OrderProof
   readonly ifAfter: OrderProof
 }
 
-/** All orders have been searched, and each leads to a forbidden cycle, but that is too much to write down. */
+/** An exhaustive search refuted every version order, but no explicit proof could be built within the limits. */
 export interface SearchedProof {
   readonly kind: 'searched'
-  /** How many combinations of orders were refused, each for all that share what was wrong with it. */
+  /** The number of solver conflicts. Each one excludes a family of version orders. */
   readonly conflicts: number
 }
 
-/** The proof with other numbers of transactions and keys. */
+/** Returns a copy of the proof with its transaction and key indices mapped through the given arrays. */
 export function renumbered(proof: OrderProof, transactions: Int32Array, keys: Int32Array): OrderProof {
   const transaction = (t: number): number => transactions[t] as number
   const key = (k: number): number => (k === -1 ? -1 : (keys[k] as number))

@@ -1,4 +1,4 @@
-/** Proofs that a few transactions are not at a level: what follows from what is known, then a case at a time. */
+/** Builds a readable refutation for a small core, DPLL-style: propagate the forced write orders, then split on an open pair. */
 import { type Budget, withinLimits } from '../../../core/budget.ts'
 import type { Facts } from '../facts.ts'
 import type { LevelOrder } from '../level.ts'
@@ -7,15 +7,15 @@ import type { OrderProof } from './proof.ts'
 import type { ProofEdge, SlotOrder } from './proof-edges.ts'
 import { ProofState } from './proof-state.ts'
 
-/** Transactions beyond which a proof of every dependency by itself takes too much. */
+/** No proof is attempted for more transactions than this, because all pairwise dependencies are materialized. */
 const transactionsMax = 400
-/** Cases in cases, and all cases that are tried. */
+/** Limits on the nesting of case splits, and on the total number of splits tried. */
 const depthMax = 100
 const casesMax = 2000
-/** Pairs that are tried for the next case. */
+/** The maximum number of pairs tried as the next split. */
 const candidatesMax = 40
 
-/** @returns null if there is no proof, or none that is short enough */
+/** Returns a proof that the facts violate the level, or null if none is found within the limits. */
 export function prove(facts: Facts, shape: LevelShape, order: LevelOrder, budget: Budget): OrderProof | null {
   if (facts.table.count > transactionsMax) return null
   const proof = withinLimits(() => refute(ProofState.of(facts, shape, order, budget), facts, { cases: casesMax, budget }, depthMax))
@@ -39,7 +39,7 @@ function refute(state: ProofState, facts: Facts, effort: Effort, depth: number):
   return ifAfter && eitherOf(split.pair, facts, ifBefore as OrderProof, ifAfter)
 }
 
-/** Adds all orders that follow, until there is a contradiction; null if there comes none. */
+/** Adds forced orders until a contradiction arises, and returns its proof. Returns null at a fixed point or when the budget runs out. */
 function follow(state: ProofState, facts: Facts, effort: Effort): OrderProof | null {
   for (;;) {
     const cycle = state.forbiddenCycle()
@@ -63,11 +63,14 @@ function follow(state: ProofState, facts: Facts, effort: Effort): OrderProof | n
 interface Split {
   readonly pair: SlotOrder
   readonly states: readonly [ProofState, ProofState]
-  /** Where a case is refuted without further cases. */
+  /** Per case: its refutation if propagation alone found one, or null. */
   readonly proofs: readonly [OrderProof | null, OrderProof | null]
 }
 
-/** The pair of which most cases are refuted at once, and then the one that leaves the fewest pairs open. */
+/**
+ * Chooses a split by lookahead. Prefers one whose cases are both refuted by propagation, and otherwise minimizes the open pairs in the
+ * harder case.
+ */
 function bestSplit(state: ProofState, facts: Facts, effort: Effort): Split | null {
   let best: Split | null = null
   for (const pair of state.open.slice(0, candidatesMax)) {

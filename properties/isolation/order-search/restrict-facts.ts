@@ -1,6 +1,6 @@
 /**
- * What a history shows of some of its transactions, as if nobody knew of the others: their writes are gone, and what was read of them is
- * not known. Whatever is wrong with that is wrong with the whole.
+ * Restricts the facts to a subset of the transactions. The other transactions' writes are dropped, as are reads of those writes. This only
+ * removes constraints, so any violation in a restriction is also a violation in the full history.
  */
 import { type Facts, initialSlot } from '../facts.ts'
 import type { TransactionTable } from '../table/transaction-table.ts'
@@ -8,12 +8,12 @@ import { type WrittenSlots, writtenSlots } from '../written-slots.ts'
 
 export interface RestrictedFacts {
   readonly facts: Facts
-  /** Of each of its transactions and keys: the number in the whole. */
+  /** The original index of each transaction and key of the restriction. */
   readonly transactions: Int32Array
   readonly keys: Int32Array
 }
 
-/** Restrictions of the same facts. */
+/** Creates restrictions of one set of facts, sharing an index between them. */
 export class Restrictions {
   readonly #facts: Facts
   readonly #written: WrittenSlots
@@ -23,7 +23,7 @@ export class Restrictions {
     this.#written = writtenSlots(facts)
   }
 
-  /** The slots that a transaction writes. */
+  /** Returns the slots that a transaction writes. */
   slotsOf(transaction: number): Int32Array {
     const { from, slot } = this.#written
     return slot.subarray(from[transaction], from[transaction + 1])
@@ -33,7 +33,7 @@ export class Restrictions {
     return this.#written.keyOf[slot] as number
   }
 
-  /** @param transactions in order of their numbers */
+  /** Restricts the facts to `transactions`, which must be in ascending order. */
   to(transactions: Int32Array): RestrictedFacts {
     const facts = this.#facts
     const number = new Map(Array.from(transactions, (t, i) => [t, i]))
@@ -89,7 +89,7 @@ export class Restrictions {
   }
 }
 
-/** Without steps: what they show is in the facts. */
+/** Builds the table of a restriction. It has no steps, because the search needs only the facts. */
 function tableOf(table: TransactionTable, transactions: Int32Array, keys: Int32Array): TransactionTable {
   const of = (column: Int32Array): Int32Array => transactions.map((t) => column[t] as number)
   const none = new Int32Array()

@@ -1,14 +1,14 @@
-/** Pairs of runs of a key of which it matters which comes first: the variables of the search, which are numbered as they are met. */
+/** The solver's variables: pairs of runs of one key, numbered in order of creation. */
 import { GrowingArray } from '../../../core/growing-array.ts'
 
-/** Literal `2 * pair` says that the first of the pair comes first, literal `2 * pair + 1` that the second does. */
+/** Literal `2 * pair` means that the pair's first run precedes its second, and `2 * pair + 1` means the opposite. */
 export class RunPairs {
   readonly #runs: number
   readonly #first: GrowingArray = new GrowingArray(Int32Array)
   readonly #second: GrowingArray = new GrowingArray(Int32Array)
   readonly #names = new Set<number>()
 
-  /** @param runs how many there are */
+  /** @param runs the total number of runs */
   constructor(runs: number) {
     this.#runs = runs
   }
@@ -21,7 +21,7 @@ export class RunPairs {
     return this.#names.has(this.#nameOf(run, other))
   }
 
-  /** One that is there already is not added again. */
+  /** Adds a pair, unless it already exists in either order. */
   add(run: number, other: number): void {
     const name = this.#nameOf(run, other)
     if (this.#names.has(name)) return
@@ -30,7 +30,7 @@ export class RunPairs {
     this.#second.push(other)
   }
 
-  /** The run that comes first if the literal is true. */
+  /** Returns the run that comes first if the literal is true. */
   earlier(literal: number): number {
     return (literal & 1 ? this.#second : this.#first).array[literal >> 1] as number
   }

@@ -1,23 +1,23 @@
 /**
- * For each key, where walks back can begin that keep one of its runs from being anywhere but before another: at nodes of the first
- * writes of its runs, sorted along each chain. What is known so far is how far along each chain those come before each run; what is
- * before them in their chain comes before it too.
+ * An index that lets `OrderInference` order runs per chain instead of per pair. A track is a list of one key's runs whose first writers
+ * have a node, at one offset, in the same chain, sorted by position. If a run in a track must precede some run R, so must all earlier runs
+ * of the track. One cursor per (R, track) therefore records everything derived so far, and it only moves forwards.
  */
 import type { Chains } from '../graph/chains.ts'
 import type { KnownGraph } from './known-graph.ts'
 
 export class RunSources {
   readonly #graph: KnownGraph
-  /** Bounds of the tracks of each key: a track is the runs whose nodes, of one kind, are in one chain. */
+  /** Per key: the start offset of its tracks. */
   readonly tracksFrom: Int32Array
   readonly chain: Int32Array
-  /** Of each track: which node of the transactions. */
+  /** Per track: the node offset within each transaction. */
   readonly offset: Uint8Array
-  /** Bounds of the runs of each track; the runs, and where in the chain they are. */
+  /** Per track: its start offset in the parallel arrays `run` and `position` (within the chain). */
   readonly runsFrom: Int32Array
   readonly run: Int32Array
   readonly position: Int32Array
-  /** Of each key: where its rows begin in `reached`, which has a row for each run with a number for each track: -1, or an index of `run`. */
+  /** Per key: the start of its rows in `reached`. That array has a row per run with a cursor per track: an index into `run`, or -1. */
   readonly rowsFrom: Float64Array
   readonly reached: Int32Array
 
@@ -64,7 +64,7 @@ export class RunSources {
     this.reached = new Int32Array(this.rowsFrom[keys] as number).fill(-1)
   }
 
-  /** Where in `reached` the number of the run for track 0 would be: that for another track is as much further on. */
+  /** Returns the base offset such that the run's cursor for a track is `reached[base + track]`. */
   rowOf(run: number): number {
     const { runs } = this.#graph
     const key = runs.keyOf[run] as number
@@ -73,14 +73,14 @@ export class RunSources {
     return (this.rowsFrom[key] as number) + (run - (runs.runsFrom[key] as number)) * tracks - firstTrack
   }
 
-  /** Whether all runs of a track are known to come before the run of a row. */
+  /** Returns whether the row's cursor has reached the end of the track. */
   isDone(row: number, track: number): boolean {
     return this.reached[row + track] === (this.runsFrom[track + 1] as number) - 1
   }
 
   /**
-   * Takes note that what is in the chain of a track up to a position comes before the run of a row.
-   * @returns the last run of the track of which that was not known, but for the run itself; -1: there is none
+   * Advances a cursor over the runs at or before `position` in the track's chain.
+   * @returns the last run newly passed, other than `run` itself, or -1
    */
   advance(row: number, track: number, run: number, position: number): number {
     const known = Math.max(this.reached[row + track] as number, (this.runsFrom[track] as number) - 1)
@@ -89,7 +89,7 @@ export class RunSources {
     while (last + 1 < end && (this.position[last + 1] as number) <= position) last++
     if (last === known) return -1
     this.reached[row + track] = last
-    // A run is no reason for itself; those before it in its chain are.
+    // A run cannot precede itself, but the earlier runs of its track do precede it.
     if (this.run[last] === run) last--
     return last === known ? -1 : (this.run[last] as number)
   }

@@ -1,37 +1,39 @@
 /**
- * Writes of a key that follow one another with nothing between, in runs: those with a known place, and, where the level forbids lost
- * updates, each write of a transaction that read the version which it overwrites, directly after that version. What is left to find
- * out is the order of the runs of a key. One of them comes first, its head, if it has the known places or overwrites what was there
- * before the history.
+ * Groups each key's slots into runs: sequences that must be consecutive in the version order. Slots with known positions form one run. If
+ * the level forbids lost updates, a read-modify-write also directly follows the version that it read. The run that has the known positions,
+ * or that directly follows the initial version, is the key's head and comes first. The search orders the remaining runs.
  *
- * Two that read the same version and overwrite it cannot both come directly after it: the second begins a run of its own, and the
- * search finds that it has no place.
+ * Every slot is in exactly one run or head. If two transactions read and overwrite the same version, the second starts its own run, and the
+ * search then finds no valid position for it.
  */
 import type { Facts } from '../facts.ts'
 import type { BareCsr } from '../graph/edge-list.ts'
 import { readersOf } from '../graph/readers.ts'
 
 export interface Runs {
-  /** How many, heads aside. */
+  /** The number of runs, excluding heads. */
   readonly count: number
-  /** Bounds of the runs of each key, its head aside. */
+  /** A key's runs, excluding its head, are the range [`runsFrom[key]`, `runsFrom[key + 1]`). */
   readonly runsFrom: Int32Array
-  /** Of each run: its first slot, its last, and its key. */
+  /** Per run: its first slot, last slot and key. */
   readonly first: Int32Array
   readonly last: Int32Array
   readonly keyOf: Int32Array
-  /** Of each slot: its run, or -1 if it is in the head of its key. */
+  /** Per slot: its run, or -1 if it is in its key's head. */
   readonly runOf: Int32Array
-  /** Of each slot: the slot directly after it in its run, or -1. */
+  /** Per slot: the next slot in its run or head, or -1. */
   readonly after: Int32Array
-  /** Of each key: the first slot of its head, and the last; -1 where it has none. */
+  /** Per key: the first and last slot of its head, or -1 if it has none. */
   readonly headFirst: Int32Array
   readonly headLast: Int32Array
-  /** Who read what (graph/readers.ts). */
+  /** The readers of each version (see graph/readers.ts). */
   readonly readers: BareCsr
 }
 
-/** @param readsBind whether a write comes directly after the version that its transaction read */
+/**
+ * Groups the slots into runs.
+ * @param readsBind whether a write must directly follow the version that its transaction read
+ */
 export function runsOf(facts: Facts, readsBind: boolean): Runs {
   const { slots, slotsFrom, place } = facts
   const keys = slotsFrom.length - 1
@@ -52,9 +54,9 @@ export function runsOf(facts: Facts, readsBind: boolean): Runs {
   return { ...numbered(facts, after, isFirst, headFirst), after, headFirst, readers }
 }
 
-/** Puts each write directly after the version that its transaction read, where nothing else is there. */
+/** Links each write directly after the version that its transaction read, unless that version already has a successor. */
 function bind({ slots, slotsFrom, writer }: Facts, readers: BareCsr, after: Int32Array, isFirst: Uint8Array, headFirst: Int32Array): void {
-  // Of each transaction: the slot of the key at hand, or one of another key.
+  // Per transaction: its slot for the current key. Stale entries from other keys are detected by range.
   const own = new Int32Array(
     readers.to.reduce(
       (a, b) => Math.max(a, b),
@@ -106,7 +108,7 @@ function numbered(
   const walk = (start: number, run: number): number => {
     let end = start
     for (let slot = start; slot !== -1; slot = after[slot] as number) {
-      // A ring of transactions that read each other's writes, which is wrong at every level: it is cut here.
+      // Break a ring of transactions that read each other's writes. Such a ring violates every strong level.
       if (runOf[slot] !== -2) {
         after[end] = -1
         break

@@ -1,6 +1,12 @@
 /**
- * Whether the writes of each key can be ordered so that a level is fulfilled, each part cheaper than the next: what is known, what follows
- * from it, a search.
+ * Searches for a version order that satisfies a strong level. The stages run from cheapest to most expensive, and the first verdict wins:
+ *
+ * 1. Check the known graph. This is conclusive if it has a forbidden cycle or the version order is fully determined.
+ * 2. Briefly try a stronger level that is cheaper to solve. Only a positive result is used.
+ * 3. Run the solver from a heuristic order, with a work limit.
+ * 4. Briefly try the level's session variant. Only a positive result is used.
+ * 5. Derive forced orders (infer-orders.ts).
+ * 6. Run the solver until it finishes or the budget runs out.
  */
 import { type Budget, LimitReached, withinLimits } from '../../../core/budget.ts'
 import type { Facts } from '../facts.ts'
@@ -15,19 +21,19 @@ import { OrderSolver } from './order-solver.ts'
 import { OrderTheory } from './order-theory.ts'
 import type { OrderViolation } from './support.ts'
 
-/** Parts that can be left out, for tests. */
+/** Switches that disable stages of the search, for tests and for nested attempts. */
 export interface SearchOptions {
-  /** Only the search from a likely order, and no other; by default it is one part of all. */
+  /** Whether to give up after the work-limited solver run. Defaults to false. */
   readonly isAttempt?: boolean
-  /** A search from a likely order comes first, and is soon given up; by default it does. */
+  /** Whether to run the work-limited solver before deriving orders. Defaults to true. */
   readonly guesses?: boolean
-  /** Orders that follow from what is known are found before the search; by default they are. */
+  /** Whether to derive forced orders before the full search. Defaults to true. */
   readonly infers?: boolean
-  /** Stronger levels whose search is shorter are tried too: what fulfils them fulfils this one; by default they are. */
+  /** Whether to try stronger levels first. Defaults to true. */
   readonly strengthens?: boolean
 }
 
-/** Of the time that is left, and in seconds at most, for a stronger level. */
+/** The budget for trying a stronger level: a fraction of the remaining time, capped in seconds. */
 const strongerShare = 0.2
 const strongerSeconds = 5
 
@@ -36,7 +42,7 @@ export type SearchEnd = SearchHolds | SearchViolated | SearchUnknown
 export interface SearchHolds {
   readonly verdict: 'holds'
   readonly algorithm: string
-  /** Of each slot its place among those of its key. */
+  /** Per slot: its position in its key's version order. */
   readonly ranks: Int32Array
 }
 
@@ -45,7 +51,7 @@ export interface SearchViolated {
   readonly algorithm: string
   readonly graph: KnownGraph
   readonly found: FoundOrders
-  /** null: it was too much to keep. */
+  /** The cause of the violation, or null if the solver's derivation log overflowed. */
   readonly violation: OrderViolation | null
   readonly conflicts: number
 }
@@ -54,7 +60,7 @@ export interface SearchUnknown {
   readonly verdict: 'unknown'
   readonly algorithm: string
   readonly limit: 'time' | 'memory'
-  /** How far it came, in words. */
+  /** A description of the progress made before the limit. */
   readonly reached: string
 }
 
@@ -63,11 +69,11 @@ const likely = 'likely order of writes'
 const inferred = 'inference of write orders'
 const searched = 'search of write orders'
 
-/** How much a search may do that begins before the inference: somewhat, and more for each arc. */
+/** The work limit of the first solver run: a constant plus an amount per arc. */
 const earlyWork = 1 << 22
 const earlyWorkPerArc = 400
 
-/** What is found sooner, since the graph is smaller or no walks between layers are forbidden, and implies the level. */
+/** For each level, one that implies it and is cheaper to solve, because its graph is smaller or has no layers. */
 const strongerBases: Partial<Readonly<Record<StrongBase, StrongBase>>> = {
   prefix: 'snapshot-isolation',
   'parallel-snapshot-isolation': 'snapshot-isolation',
@@ -75,6 +81,7 @@ const strongerBases: Partial<Readonly<Record<StrongBase, StrongBase>>> = {
   'update-serializable': 'serializable',
 }
 
+/** Searches for a version order that satisfies the level. Returns `unknown` if the budget runs out. */
 export function searchOrders(facts: Facts, base: StrongBase, order: LevelOrder, budget: Budget, options: SearchOptions = {}): SearchEnd {
   const reached: Reached = { algorithm: known, text: `nothing: the dependencies of ${facts.table.count} transactions were being collected` }
   const end = withinLimits(() => search(facts, base, order, budget, options, reached))
@@ -82,7 +89,7 @@ export function searchOrders(facts: Facts, base: StrongBase, order: LevelOrder, 
   return { verdict: 'unknown', algorithm: reached.algorithm, limit: end.limit, reached: reached.text }
 }
 
-/** How far the search is, for whoever asks when it ends without a result. */
+/** The current stage and progress, reported if a limit interrupts the search. */
 interface Reached {
   algorithm: string
   text: string

@@ -2,7 +2,10 @@ import { previousInSession } from '../graph/client-order.ts'
 import type { KnownGraph } from './known-graph.ts'
 import type { NodePairs } from './level-shape.ts'
 
-/** Of each node of a transaction the one that follows it in its session, in the same layer; transactions that only read are passed over. */
+/**
+ * Returns each source node's successor along its session, or -1, to seed the chain decomposition. Layer 0 skips read-only transactions if
+ * the level distinguishes them.
+ */
 export function sessionsAsChains({ facts, nodes, order, shape, readsOnly }: KnownGraph): Int32Array {
   const { happened } = facts
   const successor = new Int32Array(nodes).fill(-1)

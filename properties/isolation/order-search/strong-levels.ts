@@ -1,6 +1,6 @@
 /**
- * The levels that are NP-complete to decide where the order of the writes is not known (Biswas and Enea, On the complexity of checking
- * transactional consistency, OOPSLA 2019): sound and complete decisions with a witness or a proof, `unknown` only at a limit.
+ * Decides the levels that are NP-complete to check if the version order is unknown (Biswas and Enea, On the complexity of checking
+ * transactional consistency, OOPSLA 2019). The decision is sound and complete, and is `unknown` only if a limit is reached.
  */
 import { type Budget, withinLimits } from '../../../core/budget.ts'
 import { clock } from '../../../core/clock.ts'
@@ -23,25 +23,25 @@ export type StrongDecision = StrongHolds | StrongViolated | StrongUnknown
 
 export interface StrongHolds {
   readonly verdict: 'holds'
-  /** What decided: dependencies that are known, orders of writes that follow from them, or a search. */
+  /** The name of the search stage that reached the verdict. */
   readonly algorithm: string
-  /** An order of the writes of each key that fulfils the level: of each slot its place among those of its key, from 0. */
+  /** A version order that satisfies the level: per slot, its 0-based position within its key. */
   readonly orders: Int32Array
 }
 
 export interface StrongViolated {
   readonly verdict: 'violated'
   readonly algorithm: string
-  /** Why. That can take longer than the decision, and ends with what there is where a limit is reached. */
+  /** Computes a core and a proof. This can take longer than the decision, and returns a partial result if its time runs out. */
   evidence(): StrongEvidence
 }
 
 export interface StrongEvidence {
-  /** Transactions that are violated by themselves, in order of their numbers. */
+  /** A subset of the transactions that violates the level on its own, in ascending order. */
   readonly core: Int32Array
-  /** Whether the core passes if any one of them is left out; else there was no time to tell. */
+  /** Whether removing any one transaction removes the violation. False if minimization did not finish. */
   readonly isMinimal: boolean
-  /** About the transactions of the core only. */
+  /** A proof that mentions only transactions of the core. */
   readonly proof: OrderProof
 }
 
@@ -49,22 +49,22 @@ export interface StrongUnknown {
   readonly verdict: 'unknown'
   readonly algorithm: string
   readonly limit: 'time' | 'memory'
-  /** How far it came, in words. */
+  /** A description of the progress made before the limit. */
   readonly reached: string
 }
 
-/** Of the time that is left, for the core and for its proof. */
+/** The fraction of the remaining time allowed for minimizing the core, and again for proving it. */
 const evidenceShare = 0.3
-/** For each of the two: seconds, and how often the time that the search took; and seconds at most. */
+/** Each of the two also gets at most `evidenceSeconds` plus `evidenceFactor` times the search time, capped at `evidenceSecondsMax`. */
 const evidenceSeconds = 0.5
 const evidenceFactor = 3
 const evidenceSecondsMax = 5
-/** Transactions beyond which no core is sought among all of them. */
+/** If no support set is available, histories with more transactions than this are not minimized. */
 const wholeMax = 100_000
 
 /**
- * Whether some order of the writes of each key, which agrees with what was read, fulfils the condition of the level (level.ts) on
- * dependencies. What makes no dependencies, such as reads of aborted writes, is not looked at here.
+ * Decides whether some version order consistent with the reads satisfies the level's condition on dependencies (level.ts). A witness order
+ * is verified independently if the budget allows. The caller must check non-cycle anomalies, such as aborted reads.
  */
 export function decideStrong(
   facts: Facts,

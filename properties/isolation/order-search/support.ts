@@ -1,6 +1,6 @@
 /**
- * The transactions that a violation found by the search rests on, or somewhat more: those on the walks that closed, and on the walks by
- * which the orders were found out that those use.
+ * Over-approximates the transactions that a violation depends on, as the starting point for core minimization. The set has those on the
+ * forbidden walks and, recursively, those on the walks that justify any derived order used.
  */
 import { firstWhere } from '../../../core/bisect.ts'
 import type { Budget } from '../../../core/budget.ts'
@@ -13,19 +13,22 @@ import type { KnownGraph } from './known-graph.ts'
 import type { Restrictions } from './restrict-facts.ts'
 import type { RunPairs } from './run-pairs.ts'
 
-/** What was found. */
+/** The cause of a violation that the search found. */
 export type OrderViolation =
   /** A cycle in the graph. */
   | { readonly kind: 'cycle' }
-  /** A walk of this transaction from its first node to its second. */
+  /** A walk from this transaction's node 0 to its node 1. */
   | { readonly kind: 'layers'; readonly transaction: number }
-  /** Sets of literals that cannot be true together, of which every assignment makes one true. */
+  /** Sets of incompatible literals, such that every assignment makes all literals of some set true. */
   | { readonly kind: 'lemmas'; readonly lemmas: readonly (readonly number[])[]; readonly pairs: RunPairs }
 
-/** How many transactions of a strong component are tried as the beginning of a shortest cycle. */
+/** The maximum number of nodes tried as the start of a shortest cycle. */
 const startsMax = 64
 
-/** @throws LimitReached */
+/**
+ * Returns the transactions that a violation depends on, in ascending order.
+ * @throws LimitReached
+ */
 export function supportOf(
   graph: KnownGraph,
   found: FoundOrders,
@@ -68,7 +71,7 @@ class Support {
     this.#parent = new Int32Array(graph.nodes)
   }
 
-  /** In order of their numbers. */
+  /** Adds the justifications of all pending derived orders, and returns the transactions in ascending order. */
   transactions(): Int32Array {
     for (let order = this.#open.pop(); order !== undefined; order = this.#open.pop()) {
       const { run, next, walkFrom, walkTo, arcsBefore } = this.#found
@@ -79,7 +82,7 @@ class Support {
     return Int32Array.from(this.#members).sort()
   }
 
-  /** A short cycle in a small strong component. */
+  /** Adds a short cycle from the smallest cyclic component. */
   addCycle(): void {
     const { arcs, nodes } = this.#graph
     const components = strongComponents(arcs.toCsr(nodes))
@@ -93,12 +96,12 @@ class Support {
     this.#addArcs(shortest, arcs.length)
   }
 
-  /** A shortest walk by the arcs before one. */
+  /** Adds a shortest walk that uses only the first `arcsBefore` arcs. */
   addWalk(from: number, to: number, arcsBefore: number): void {
     this.#addArcs(this.#walk(from, to, arcsBefore) ?? [], arcsBefore)
   }
 
-  /** The walk that closes if all literals of the lemma are true. */
+  /** Adds the walk that closes if all literals of the lemma are true. */
   addLemma(literals: readonly number[], pairs: RunPairs): void {
     const graph = this.#graph
     const known = graph.arcs.length
@@ -107,7 +110,7 @@ class Support {
       this.#addRun(pairs.later(literal))
       graph.addOrder(pairs.earlier(literal), pairs.later(literal))
     }
-    // Arcs after those that were known, and rows made of them, are of this lemma only.
+    // The lemma's arcs are temporary, so invalidate the cached adjacency before and after using them.
     this.#rows = null
     const closings = new BareEdgeList(16)
     const first = literals[0] as number
@@ -137,7 +140,7 @@ class Support {
     }
   }
 
-  /** What two transactions on a walk may have to do with each other: the versions that the first read and the second overwrites. */
+  /** Adds the transactions that a ww or rw edge between these two might rely on: the writers and runs of the versions involved. */
   #addReasons(from: number, to: number): void {
     const { facts } = this.#graph
     const keys = new Set(Array.from(this.#slots.slotsOf(to), (slot) => this.#slots.keyOf(slot)))
@@ -151,7 +154,7 @@ class Support {
     for (const slot of this.#slots.slotsOf(to)) if (keys.has(this.#slots.keyOf(slot))) this.#addRunOf(slot)
   }
 
-  /** The order that an arc follows from is to be explained too. */
+  /** Queues the derived order that added an arc, if any, for justification. */
   #explain(arc: number): void {
     const { firstArc } = this.#found
     const order = firstWhere(0, firstArc.length, (i) => (firstArc[i] as number) > arc) - 1
@@ -164,7 +167,7 @@ class Support {
     this.#addRunOf(this.#graph.runs.first[run] as number)
   }
 
-  /** The writes that follow one another for no other reason than that each read the one before. */
+  /** Adds the writers of a slot's run that are linked only by read-modify-write, as opposed to known positions. */
   #addRunOf(slot: number): void {
     const { facts, runs } = this.#graph
     const run = runs.runOf[slot] as number
@@ -178,7 +181,7 @@ class Support {
     }
   }
 
-  /** The arcs of a shortest walk, of an arc or more, by those before one; null: there is none. */
+  /** Returns the arcs of a shortest non-empty walk that uses only the first `arcsBefore` arcs, or null. */
   #walk(from: number, to: number, arcsBefore: number): number[] | null {
     const { arcs } = this.#graph
     const rows = this.#rowsBefore(arcsBefore)

@@ -1,9 +1,9 @@
-/** Writes that a part of a history lacks: what was read, though nothing wrote it, was written by transactions that nobody recorded. */
+/** Completes a partial history by attributing each value that was read but never written to an unrecorded transaction. */
 import { appendStep, readListStep, type TransactionTable, unknownOutcome, writeStep } from './transaction-table.ts'
 
 /**
- * The table with each such write in a transaction of its own, which may have taken effect at any time. As in all histories, no value is
- * written twice to a key.
+ * Returns the table with one extra indeterminate transaction per unwritten version. Each may have taken effect at any time. As in every
+ * history, a value is written to a key at most once.
  */
 export function withHiddenWrites(table: TransactionTable): TransactionTable {
   const { count, kind, versions, hasTimes } = table

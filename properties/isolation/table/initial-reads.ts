@@ -1,17 +1,18 @@
-/** Reads of the initial value of a register to which something writes that value too, as a deletion writes null. */
+/** Handles reads of a register's initial value when a transaction also writes that value, as a deletion writes null. */
 import { aborted, initialVersion, type TransactionTable, writeStep } from './transaction-table.ts'
 
 /**
- * Settles which of the two a read saw, where only one can be: what its own transaction wrote before, and never a write that was aborted.
- * One that began after the reader had ended may be, as most levels do not keep real time.
- * @param reads steps, rising; their versions are those of the writes, and become `initialVersion` where they saw what was there at first
- * @returns those that may have seen either
+ * Resolves the reads for which only one version is possible, updating `table.version` in place. A read after the transaction's own write of
+ * the value observed that write. A read never observed an aborted write. A write that began after the reader ended remains possible,
+ * because most levels ignore real time.
+ * @param reads the candidate steps in ascending order, each with the written version; those resolved otherwise get `initialVersion`
+ * @returns the reads that remain ambiguous
  */
 export function settleInitialReads(table: TransactionTable, reads: Int32Array): Int32Array {
   if (reads.length === 0) return reads
   const { count, keys, stepsFrom, kind, key, status, version, versions } = table
   const reader = new Int32Array(reads.length)
-  /** Of each read: the last write of the register by its transaction before it; -1: none. */
+  /** Per read: its transaction's latest earlier write to the register, or -1. */
   const own = new Int32Array(reads.length)
   const last = new Int32Array(keys.length).fill(-1)
   let found = 0

@@ -1,8 +1,8 @@
 import { readStep, type TransactionTable } from './transaction-table.ts'
 
 /**
- * Takes values of registers that were read before their write began for other versions of the same value, which nothing wrote: in a part of
- * a history such a value was there earlier, too. What is read of lists stays as it is, and so do reads that may have seen the initial value.
+ * For partial histories: if a register read ended before the write of its value began, assigns it a new, unwritten version with the same
+ * value, since an unrecorded write must have supplied it. List reads and ambiguous initial reads are unchanged.
  */
 export function withReadsBeforeWrites(table: TransactionTable): TransactionTable {
   const { count, stepsFrom, kind, began, ended, versions } = table

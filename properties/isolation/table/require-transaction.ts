@@ -7,8 +7,8 @@ const kinds: readonly string[] = ['read', 'write', 'append'] satisfies readonly 
 const positionMax = 2 ** 31 - 1
 
 /**
- * Refuses what only looks like a transaction, as data from JSON can.
- * @param number of the transaction among all, from 0
+ * Validates a transaction's status, step kinds and positions at run time, since it may come from JSON.
+ * @param number the transaction's 0-based index, for error messages
  * @throws HistoryError `history-events` or `history-operation`
  */
 export function requireTransaction({ status, steps, began, ended }: Transaction, number: number): void {

@@ -1,26 +1,26 @@
 /**
- * The lists that were read of one key, as they come. A list that begins or continues one that is known adds nothing but its length,
- * and is compared with it element by element; a list that does neither starts a branch.
+ * Deduplicates the lists read from a key. A branch is a set of lists that are all prefixes of its longest one, so only that one is stored.
+ * A list that is neither a prefix nor an extension of an existing branch starts a new one.
  */
 import { equal, type Value } from '../../../core/value.ts'
 
 export interface Branch {
   readonly number: number
   readonly key: number
-  /** Its longest list. */
+  /** The branch's longest list. */
   elements: readonly Value[]
-  /** How many lists, of any key, were read before that one. */
+  /** The sequence number, across all keys, of the read that returned `elements`. */
   since: number
 }
 
-/** How many branches of a key a list is compared with: reads that agree with none of many would make it quadratic. */
+/** The maximum number of branches that a list is compared with. Without a limit, many incompatible reads would take quadratic time. */
 const comparedMax = 8
 
-/** The branch of a key that a list begins or continues, which is then extended; `undefined`: none. */
+/** Returns a branch of which `list` is a prefix or an extension, extending it if necessary, or undefined if none is found. */
 export function extendedBranch(branches: readonly Branch[], list: readonly Value[], since: number): Branch | undefined {
   const compared = Math.min(branches.length, comparedMax)
   for (let i = 0; i < compared; i++) {
-    // The first ones and the last one: what is read next most often continues one of them.
+    // Try the oldest branches and the newest, which are the most likely to match.
     const branch = branches[i === comparedMax - 1 ? branches.length - 1 : i] as Branch
     const { elements } = branch
     const length = Math.min(elements.length, list.length)
@@ -34,7 +34,7 @@ export function extendedBranch(branches: readonly Branch[], list: readonly Value
   return undefined
 }
 
-/** The branch with the longest list; of several that which had it first. */
+/** Returns the branch with the longest list. The list that was read first wins a tie. */
 export function longestBranch(branches: readonly Branch[]): Branch | undefined {
   let longest: Branch | undefined
   for (const branch of branches) {

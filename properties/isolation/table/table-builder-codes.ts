@@ -1,12 +1,12 @@
 /**
- * Integers that stand for values: two values have the same code exactly when they are structurally equal. Small integers stand for
- * themselves and cost nothing; of other values the first that is met is kept.
+ * Interns values as integers. Two values have the same code exactly if they are structurally equal. Small non-negative integers are their
+ * own codes. Other values get negative codes, and the first instance seen is stored.
  */
 import { keyOf, type Value } from '../../../core/value.ts'
 
 const ownCodeMax = 0x7fffffff
 
-/** V8 copies shorter strings anyway. */
+/** The minimum length at which V8 represents a substring as a slice of its parent. */
 const cutFrom = 13
 
 export class Codes {
@@ -31,13 +31,13 @@ export class Codes {
     return code >= 0 ? code : (this.#values[~code] as Value)
   }
 
-  /** A long string that was cut from a text keeps all of it alive: a copy does not. */
+  /** Interns a copy of the string, because a slice would keep the whole input text alive. */
   #codeOfNew(text: string): number {
     const copy = text.length < cutFrom ? text : ` ${text}`.slice(1)
     return this.#coded(this.#ofScalar, copy, copy)
   }
 
-  /** A bigint that a number can hold is that number. */
+  /** Interns a bigint. One in the safe integer range gets the code of the equal number. */
   #codeOfInteger(value: bigint): number {
     const number = Number(value)
     if (!Number.isSafeInteger(number)) return this.#coded(this.#ofScalar, value, value)

@@ -1,4 +1,4 @@
-/** Collects the lists that were read, each as the beginning of a branch of its key; and makes of them the lists of the table. */
+/** Collects list reads, each as a prefix of a branch of its key, and builds the table's `Lists` from them. */
 
 import { getOrMake } from '../../../core/get-or-make.ts'
 import { GrowingArray } from '../../../core/growing-array.ts'
@@ -6,18 +6,18 @@ import type { Value } from '../../../core/value.ts'
 import { type Branch, commonLength, extendedBranch, longestBranch } from './table-builder-branches.ts'
 import type { Lists } from './transaction-table.ts'
 
-/** A list in the table that is empty because null was read. */
+/** Marks a list that is empty because the read returned null. */
 export const nullRead = -1
 
 export class ListReads {
-  /** Of each list, in the order in which they come. */
+  /** Per list, in insertion order: its branch and its length. */
   readonly #branch = new GrowingArray(Int32Array)
   readonly #length = new GrowingArray(Int32Array)
   readonly #branches: Branch[] = []
-  /** Of each key of which lists were read. */
+  /** The branches of each key. */
   readonly #branchesOf = new Map<number, Branch[]>()
 
-  /** The number of the list. */
+  /** Records a list read and returns its index. */
   add(key: number, list: readonly Value[]): number {
     const number = this.#branch.length
     const branches = getOrMake(this.#branchesOf, key, () => [])
@@ -38,11 +38,11 @@ export class ListReads {
   }
 
   /**
-   * The lists of the table, numbered anew.
-   * @param key of each list of the table
-   * @param read of each, the number that it has here, or `nullRead`
-   * @param keys how many
-   * @param versionOf the version of a key that has this value
+   * Builds the table's lists, which have their own numbering.
+   * @param key per list of the table, its key
+   * @param read per list of the table, the index that `add` returned, or `nullRead`
+   * @param keys the number of keys
+   * @param versionOf returns the version ID of a value at a key
    */
   finish(key: Int32Array, read: Int32Array, keys: number, versionOf: (key: number, value: Value) => number): Lists {
     const length = new Int32Array(key.length)
@@ -50,7 +50,7 @@ export class ListReads {
     const concerned = new Uint8Array(keys)
     for (const of of key) concerned[of] = 1
     const { chainFrom, chain, common, apartFrom, apart } = this.#chains(concerned, versionOf)
-    /** Where lists that begin no chain are. */
+    /** Per list that is not a prefix of its key's chain: its offset in `apart`. */
     const from = new Map<number, number>()
     for (let list = 0; list < key.length; list++) {
       const number = read[list] as number
@@ -76,7 +76,7 @@ export class ListReads {
     }
   }
 
-  /** The longest list of each key, and apart from them the other branches; with how many elements each shares with the longest list. */
+  /** Stores each key's longest branch in `chain` and its other branches in `apart`. */
   #chains(concerned: Uint8Array, versionOf: (key: number, value: Value) => number): Chains {
     const chainFrom = new Int32Array(concerned.length + 1)
     const chain = new GrowingArray(Int32Array)
@@ -103,7 +103,7 @@ export class ListReads {
 interface Chains {
   readonly chainFrom: Int32Array
   readonly chain: Int32Array
-  /** Of each branch. */
+  /** Per branch: the length of its common prefix with the key's chain, and its offset in `apart`. */
   readonly common: Int32Array
   readonly apartFrom: Int32Array
   readonly apart: Int32Array

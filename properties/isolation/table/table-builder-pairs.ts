@@ -1,24 +1,24 @@
-/** Numbers pairs of integers in the order in which they come: a hash table with open addressing over two columns. */
+/** Interns pairs of integers as consecutive IDs, using an open-addressing hash table. */
 import { GrowingArray } from '../../../core/growing-array.ts'
 import { hashPair } from '../../../core/pair-table.ts'
 
 export class Pairs {
-  /** Of each pair, by its number. */
+  /** The components of each pair, indexed by ID. */
   readonly left: GrowingArray = new GrowingArray(Int32Array)
   readonly right: GrowingArray = new GrowingArray(Int32Array)
-  /** Numbers of pairs, from 1; 0 where a place is free. */
+  /** The hash buckets. Each holds a pair's ID plus one, or 0 if empty. */
   #places = new Int32Array(64)
 
   get count(): number {
     return this.left.length
   }
 
-  /** The number of a pair; -1 where it has none. */
+  /** Returns the ID of a pair, or -1 if it is absent. */
   find(left: number, right: number): number {
     return (this.#places[this.#placeOf(left, right)] as number) - 1
   }
 
-  /** The number of a pair, which it is given now unless it has one. */
+  /** Returns the ID of a pair, assigning the next one if it is new. */
   number(left: number, right: number): number {
     let place = this.#placeOf(left, right)
     const known = this.#places[place] as number

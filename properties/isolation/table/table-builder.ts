@@ -1,4 +1,4 @@
-/** Builds the table of the transactions of a history, one transaction after another; and gives them back as objects. */
+/** Converts between `Transaction` objects and the columnar `TransactionTable`. */
 import { GrowingArray } from '../../../core/growing-array.ts'
 import { HistoryError } from '../../../core/history-error.ts'
 import { requireOptions } from '../../../core/history-options.ts'
@@ -26,26 +26,32 @@ import {
 } from './transaction-table.ts'
 
 export interface TransactionTableOptions {
-  /** The value of every register before the history, besides null. */
+  /** The initial value of every register. A read of null also counts as a read of the initial version. */
   readonly initial?: Value
-  /** Whether a key to which `initial` is written has no such initial value, so that every read of it saw the write. */
+  /** If true, a read of `initial` from a key to which it is written is attributed to that write, not treated as ambiguous. */
   readonly explicitSetup?: boolean
 }
 
-/** While the table is built: a read of `initial`, which something may yet write. */
+/** A placeholder version for a read of `initial`, until `finish` determines whether that value is also written. */
 const initialValue = -3
 
-/** What is known of the steps of a key. */
+/** Flags that record how a key has been accessed. */
 const isWritten = 1
 const isAppended = 2
 const isReadAsList = 4
 const isReadAsScalar = 8
-/** All reads of it are of lists. */
+/** Set by `finish` if the key holds a list, as opposed to a register. */
 const isListKey = 16
 
 const statuses: readonly TransactionStatus[] = ['committed', 'aborted', 'unknown']
 
-/** The table of transactions that are all there. */
+/**
+ * Builds a table from transactions, which must be in session order within each session.
+ *
+ * @example
+ * const steps = [{ f: 'write', key: 'x', value: 1 }] as const
+ * const table = tableOf([{ process: 0, status: 'committed', steps, began: 0, ended: 1 }])
+ */
 export function tableOf(transactions: Iterable<Transaction>, options: TransactionTableOptions = {}): TransactionTable {
   const builder = new TableBuilder(options)
   for (const transaction of transactions) builder.add(transaction)
@@ -53,7 +59,7 @@ export function tableOf(transactions: Iterable<Transaction>, options: Transactio
 }
 
 /**
- * A transaction as an object. Reads of what was there before the history have the value null, those of empty lists `[]`.
+ * Returns a row of the table as an object. A read of a register's initial version has the value null, and a read of an empty list has `[]`.
  */
 export function transactionOf(table: TransactionTable, transaction: number): Transaction {
   const session = table.session[transaction] as number
@@ -89,7 +95,14 @@ function stepOf(
   }
 }
 
-/** Takes transactions in any order that keeps those of each session in session order. */
+/**
+ * Builds a table incrementally. Transactions may be added in any order that preserves session order.
+ *
+ * @example
+ * const builder = new TableBuilder()
+ * for (const transaction of transactionsOf(events)) builder.add(transaction)
+ * const result = judgeIsolation(builder.finish())
+ */
 export class TableBuilder {
   readonly #codes = new Codes()
   readonly #initialCode: number | null
@@ -103,15 +116,15 @@ export class TableBuilder {
   readonly #kind = new GrowingArray(Uint8Array)
   readonly #key = new GrowingArray(Int32Array)
   readonly #version = new GrowingArray(Int32Array)
-  /** The keys, as pairs of 0 and the code of a value. */
+  /** Interns each key as the pair (0, value code). */
   readonly #keys = new Pairs()
   readonly #keyFlags = new GrowingArray(Uint8Array)
-  /** The versions, as pairs of a key and the code of a value. */
+  /** Interns each version as the pair (key, value code). */
   readonly #versions = new Pairs()
   readonly #writer = new GrowingArray(Int32Array)
   readonly #writerTransaction = new GrowingArray(Int32Array)
   readonly #lists = new ListReads()
-  /** Steps that read the initial value of a register to which something writes it. */
+  /** The steps that read a register's initial value when that value is also written to it. */
   readonly #initialReads = new GrowingArray(Int32Array)
   #hasTimes = true
 
@@ -123,8 +136,9 @@ export class TableBuilder {
   }
 
   /**
-   * @throws HistoryError `history-events` for a value that is written twice to one key, for a key with values of two kinds, and for
-   * positions that are none; `history-operation` for a step or a status that there is not; `not-plain-data`
+   * Appends a transaction.
+   * @throws HistoryError `history-events` if a value is written twice to a key, a key is both written and appended to, or a position is
+   * invalid; `history-operation` for an unknown step kind or status; `not-plain-data` for an unsupported value
    */
   add(transaction: Transaction): void {
     requireTransaction(transaction, this.#status.length)
@@ -134,7 +148,7 @@ export class TableBuilder {
     this.#session.push(process === null ? -1 : this.#sessionOf(process))
     this.#status.push(status === 'committed' ? committed : status === 'aborted' ? aborted : unknownOutcome)
     this.#began.push(began ?? -1)
-    // Whoever does not know the outcome has not seen it end: it may take effect at any later time.
+    // An indeterminate transaction has no end, because it may take effect at any later time.
     this.#ended.push(status === 'unknown' ? -1 : (ended ?? -1))
     this.#stepsFrom.push(this.#kind.length)
     for (const { f, key, value } of steps) {
@@ -144,7 +158,7 @@ export class TableBuilder {
     }
   }
 
-  /** The table; the builder is of no use afterwards. */
+  /** Returns the table. The builder must not be used afterwards. */
   finish(): TransactionTable {
     this.#stepsFrom.push(this.#kind.length)
     this.#tellListKeys()
@@ -239,7 +253,7 @@ export class TableBuilder {
     }
   }
 
-  /** Reads that depend on what is written only later: now it is known what was written at all. */
+  /** Resolves the register reads that could not be classified until all writes had been added. */
   #settleRegisters(): void {
     const nullCode = this.#codes.codeOf(null)
     const kind = this.#kind.array
@@ -263,7 +277,10 @@ export class TableBuilder {
     }
   }
 
-  /** The version of a step that reads an initial value: that of the write of it, if there is one. */
+  /**
+   * Returns the version for a read of an initial value: that of a write of the same value if there is one, or else `initialVersion`.
+   * Records the read if it may be ambiguous.
+   */
   #initialRead(step: number, code: number): number {
     const version = this.#versions.find(this.#key.array[step] as number, code)
     if (version < 0 || this.#writer.array[version] === -1) return initialVersion

@@ -1,6 +1,6 @@
 /**
- * The transactions of a history as columns of integers: a million of them fit in memory, and nothing is looked up by name twice.
- * Transactions, keys, versions and steps are numbered from 0. A version is a key with a value that some step wrote or read there.
+ * A columnar representation of a transactional history, compact enough for a million transactions. Transactions, keys, versions and steps
+ * are identified by 0-based indices. A step is one read or write. A version is a (key, value) pair that some step wrote or read.
  */
 import { firstWhere } from '../../../core/bisect.ts'
 import type { Value } from '../../../core/value.ts'
@@ -12,44 +12,44 @@ export const unknownOutcome = 2
 export const readStep = 0
 export const writeStep = 1
 export const appendStep = 2
-/** A read of a list: its version column is where the list is among `lists`. */
+/** A read of a list. Its `version` entry is an index into `lists`. */
 export const readListStep = 3
 
-/** A read that found what was there before the history. */
+/** The version of a read that observed the key's state before the history. */
 export const initialVersion = -1
-/** A read of which nobody knows what it returned. */
+/** The version of a read whose result is unknown. */
 export const unknownVersion = -2
 
 export interface TransactionTable {
-  /** How many transactions; in each session they are in session order. */
+  /** The number of transactions. Within a session, index order is session order. */
   readonly count: number
-  /** How many of them were recorded, where those behind them are only concluded from what was read. */
+  /** The number of recorded transactions, if the table ends with synthetic ones that were inferred from reads. */
   readonly recorded?: number
-  /** Of each transaction: the number of its session, or -1. */
+  /** Per transaction: its session index, or -1. */
   readonly session: Int32Array
-  /** What the sessions are called. */
+  /** Per session: its process ID. */
   readonly sessions: readonly (number | string)[]
-  /** Of each transaction: `committed`, `aborted` or `unknownOutcome`. */
+  /** Per transaction: `committed`, `aborted` or `unknownOutcome`. */
   readonly status: Uint8Array
-  /** Of each transaction: where in the history it began and ended; -1 where the history does not say, or nobody has seen it end. */
+  /** Per transaction: the positions of its start and end in the history, or -1 if unknown. An indeterminate transaction has no end. */
   readonly began: Int32Array
   readonly ended: Int32Array
-  /** Whether positions of beginnings and ends are known, so that some transactions precede others in real time. */
+  /** Whether the transactions have positions, so that real-time order is defined. */
   readonly hasTimes: boolean
-  /** `count + 1` bounds: the steps of transaction t are those from `stepsFrom[t]` to before `stepsFrom[t + 1]`. */
+  /** `count + 1` offsets. The steps of transaction t are the range [`stepsFrom[t]`, `stepsFrom[t + 1]`). */
   readonly stepsFrom: Int32Array
-  /** Of each step: `readStep`, `writeStep`, `appendStep` or `readListStep`. */
+  /** Per step: `readStep`, `writeStep`, `appendStep` or `readListStep`. */
   readonly kind: Uint8Array
   readonly key: Int32Array
-  /** Of each step: the version; of a read also `initialVersion` or `unknownVersion`; of a read of a list its place in `lists`. */
+  /** Per step: its version. A register read may have `initialVersion` or `unknownVersion`, and a list read has an index into `lists`. */
   readonly version: Int32Array
   readonly lists: Lists
-  /** Of each key: the value that it has in the history. */
+  /** Per key: its original value in the history. */
   readonly keys: readonly Value[]
   readonly versions: Versions
   /**
-   * Reads, as steps, that may have seen what was there before the history, or a write of the same value, which their versions are; none
-   * where it is missing.
+   * The steps of ambiguous reads, which observed either the initial version or a write of the same value. Their `version` entry is the
+   * write's. Absent means none.
    */
   readonly initialReads?: Int32Array
 }
@@ -57,35 +57,36 @@ export interface TransactionTable {
 export interface Versions {
   readonly count: number
   readonly key: Int32Array
-  /** The step that wrote it; -1: none did. */
+  /** Per version: the step that wrote it, or -1. */
   readonly writer: Int32Array
-  /** The transaction of that step; -1: none. */
+  /** Per version: the transaction that wrote it, or -1. */
   readonly transaction: Int32Array
   value(version: number): Value
 }
 
 /**
- * What reads of lists returned. Nearly all lists that were read of a key are beginnings of one longest list, which is kept once;
- * list i is then its first `length[i]` elements. Lists that are not are kept whole.
+ * The results of list reads. Nearly all reads of a key are prefixes of its longest list, called its chain, so the chain is stored once and
+ * list i is its first `length[i]` elements. Other lists are stored separately.
  */
 export interface Lists {
   readonly count: number
   readonly key: Int32Array
   readonly length: Int32Array
-  /** Of each list: 1 if it is a beginning of the longest list of its key. */
+  /** Per list: 1 if it is a prefix of its key's chain. */
   readonly isPrefix: Uint8Array
-  /** Bounds of the longest list of each key in `chain`, which has versions. */
+  /** A key's chain is the range [`chainFrom[key]`, `chainFrom[key + 1]`) of `chain`, which holds version IDs. */
   readonly chainFrom: Int32Array
   readonly chain: Int32Array
-  /** The versions of a list, from its first element. */
+  /** Returns the versions in a list, in order. */
   elements(list: number): Int32Array
 }
 
+/** Returns whether a transaction is from the history, as opposed to a synthetic writer of an unwritten value. */
 export function isRecorded({ count, recorded = count }: Pick<TransactionTable, 'count' | 'recorded'>, transaction: number): boolean {
   return transaction < recorded
 }
 
-/** The transaction of a step, found by bisection: for proofs only. */
+/** Returns the transaction that contains a step. This is a binary search, so avoid it in hot loops. */
 export function transactionOfStep({ stepsFrom, count }: TransactionTable, step: number): number {
   return firstWhere(0, count, (transaction) => (stepsFrom[transaction + 1] as number) > step)
 }

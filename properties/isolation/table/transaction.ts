@@ -1,22 +1,22 @@
-/** Transactions as data: what each client read and wrote, in program order, and how it ended. */
+/** Transactions as plain data: their reads and writes in program order, and their outcome. */
 import type { Value } from '../../../core/value.ts'
 
-/** It took effect, it did not, or nobody knows. */
+/** A transaction's outcome. `unknown` means indeterminate: it may or may not have committed. */
 export type TransactionStatus = 'committed' | 'aborted' | 'unknown'
 
 export type TransactionOperation =
-  /** `undefined`: what it returned is not known. Of a list-append history the whole list; `null` there is the empty list. */
+  /** A read. `value` is undefined if the result is unknown. For a list key it is the whole list, and null means the empty list. */
   | { readonly f: 'read'; readonly key: Value; readonly value: Value | undefined }
   | { readonly f: 'write'; readonly key: Value; readonly value: Value }
   | { readonly f: 'append'; readonly key: Value; readonly value: Value }
 
 export interface Transaction {
-  /** Its session: the client, whose transactions run one after another; `null` where the history does not say. */
+  /** The session: a client that runs its transactions sequentially. null if unknown. */
   readonly process: number | string | null
   readonly status: TransactionStatus
   readonly steps: readonly TransactionOperation[]
-  /** Where in the history it began, and where it ended: positions that rise with time; `null` where the history does not say. */
+  /** The position of the invocation in the history, or null if unknown. Positions are non-negative integers that increase with time. */
   readonly began: number | null
-  /** `null` also for one that nobody has seen end. Of one whose outcome is unknown it does not count. */
+  /** The position of the completion, or null if there is none. Ignored if the status is `unknown`. */
   readonly ended: number | null
 }

@@ -1,6 +1,6 @@
 /**
- * Transactions from the events of a history, in Jepsen's shape: the value of an event is the list of the steps of a transaction, each
- * `[f key value]` with f one of r, read, w, write and append, as a keyword or not; `[f key]` is a read of null.
+ * Parses transactions from Jepsen-style events. An event's value is a list of steps `[f key value]`, where f is r, read, w, write or
+ * append, with or without a leading colon. `[f key]` is a read of null.
  */
 import { HistoryError } from '../../../core/history-error.ts'
 import { equal, isList, showValue, type Value } from '../../../core/value.ts'
@@ -8,12 +8,20 @@ import { type HistoryEvent, requireEvent } from '../../history.ts'
 import type { Transaction, TransactionOperation } from './transaction.ts'
 
 /**
- * The transactions, each as soon as it has ended, and those that have not at the end; only open ones are held. What `ok` says counts:
- * null that was read is the initial value, or the empty list. One that ended in `fail` is aborted, and of one that ended in `info`, or
- * has not, nobody knows the outcome: these write what their call says, and what they read is known only where `info` says it. Null there
- * says nothing, as Jepsen repeats the call. Positions are event indexes.
- * @throws HistoryError `history-events` for events that no clients can have produced, `history-operation` for a value that is no
- * transaction; names the event's index
+ * Yields each transaction when it completes, and the unfinished ones at the end. Positions are event indices.
+ *
+ * - `ok`: committed, with the steps of the completion. A read of null means the initial value or the empty list.
+ * - `fail`: aborted, with the steps of the invocation and unknown read results.
+ * - `info` or no completion: indeterminate, with the steps of the invocation and any non-null read results of the `info` event. Null is not
+ *   a result there, because Jepsen repeats the invocation.
+ *
+ * @throws HistoryError `history-events` for an impossible sequence of events, or `history-operation` for a value that is not a transaction.
+ * The message includes the event's index.
+ * @example
+ * const transactions = transactionsOf([
+ *   { index: 0, process: 0, type: 'invoke', f: 'txn', value: [['r', 'x', null]] },
+ *   { index: 1, process: 0, type: 'ok', f: 'txn', value: [['r', 'x', 1]] },
+ * ])
  */
 export function* transactionsOf(events: Iterable<HistoryEvent<Value>>): Generator<Transaction, void, undefined> {
   const open = new Map<number | string, HistoryEvent<Value>>()
@@ -50,7 +58,10 @@ function committed(call: HistoryEvent<Value>, event: HistoryEvent<Value>): Trans
   return { process: event.process, status: 'committed', steps, began: call.index, ended: event.index }
 }
 
-/** @param end `fail` or `info`; `null`: there is none */
+/**
+ * Builds an aborted or indeterminate transaction.
+ * @param end the `fail` or `info` event, or null if there is none
+ */
 function uncertain(call: HistoryEvent<Value>, end: HistoryEvent<Value> | null): Transaction {
   const { process, index: began } = call
   const steps = partsOf(call).map((part) => stepOf(call, part, false))
@@ -59,7 +70,7 @@ function uncertain(call: HistoryEvent<Value>, end: HistoryEvent<Value> | null): 
   return { process, status: 'unknown', steps: steps.map((step, i) => withResult(step, returned[i])), began, ended: null }
 }
 
-/** A step with what was read, if a part of an `info` is of that read. */
+/** Adds a result to a read, if the corresponding step of the `info` event reads the same key. */
 function withResult(step: TransactionOperation, part: Value | undefined): TransactionOperation {
   if (step.f !== 'read' || !isList(part) || nameOf(part[0]) !== 'read' || !same(part[1], step.key)) return step
   return { ...step, value: part[2] ?? undefined }
@@ -100,7 +111,7 @@ function nameOf(f: Value | undefined): TransactionOperation['f'] | null {
   }
 }
 
-/** What has returned is what was called: a record that mixes up two transactions must not pass. */
+/** Throws unless the completion has the same steps as the invocation, to catch logs that mix up two transactions. */
 function checkSame(call: HistoryEvent<Value>, event: HistoryEvent<Value>, parts: readonly Value[]): void {
   const called = partsOf(call)
   for (let i = 0; i < Math.max(called.length, parts.length); i++) {

@@ -1,4 +1,4 @@
-/** Small facts with much going on, of which sessions and times agree; half of them about are at each weak level. */
+/** Generates small, dense facts with consistent sessions and times. About half of them satisfy each weak level. */
 import fc from 'fast-check'
 import { rw, wr, ww } from '../edge.ts'
 import type { Facts } from '../facts.ts'
@@ -7,17 +7,17 @@ import { factsOf, type WrittenRead, type WrittenTransaction } from './facts-of.t
 export interface FactsShape {
   readonly count: number
   readonly keys: number
-  /** How many reads a transaction has, at most. */
+  /** The maximum number of reads per transaction. */
   readonly readsMax: number
-  /** How many transactions write a key, at most. */
+  /** The maximum number of writers per key. */
   readonly writesMax: number
-  /** How many transactions write every key besides; by default none. */
+  /** The number of additional transactions that write every key. Defaults to 0. */
   readonly heavy?: number
-  /** Whether there may be a dependency that slots cannot show. */
+  /** Whether to sometimes add an edge to `Facts.extra`. */
   readonly hasExtra?: boolean
 }
 
-/** Mostly reads of transactions with lower numbers, so that not all histories are cyclic at once. */
+/** Returns an arbitrary for facts. Most reads observe lower-numbered transactions, so that not every history is cyclic. */
 export function arbitraryFacts({ count, keys, readsMax, writesMax, heavy = 0, hasExtra = false }: FactsShape): fc.Arbitrary<Facts> {
   const transaction = fc.nat({ max: count - 1 })
   const key = fc.nat({ max: keys - 1 })
@@ -63,7 +63,7 @@ export function arbitraryFacts({ count, keys, readsMax, writesMax, heavy = 0, ha
     })
 }
 
-/** Transactions begin in order of their numbers, in a session after the one before has ended; some are not seen to end. */
+/** Assigns times. Transactions begin in index order, after their session predecessor ends. Some have no end. */
 function timed(
   fates: readonly number[],
   sessions: readonly number[],

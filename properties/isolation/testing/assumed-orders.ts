@@ -1,7 +1,6 @@
 /**
- * What an option assumes of the order of the writes of registers (InferOptions.versions), pair by pair: a version that a transaction read
- * or wrote comes before the one that it read or wrote next, and before those that transactions after it read or wrote, in their session or
- * in real time.
+ * A pairwise reference implementation of `InferOptions.versions`. A version that a transaction accessed precedes the next one that it
+ * accesses, and those accessed by later transactions in session or real-time order.
  */
 import type { InferOptions } from '../inference/inference.ts'
 import type { Observations, Write } from './reference-observations.ts'
@@ -9,9 +8,9 @@ import type { Orders } from './reference-orders.ts'
 import { has, isAcyclic, type Relation, relation } from './reference-relations.ts'
 
 export interface AssumedOrders {
-  /** Whether the writes are in an order that may be. */
+  /** Returns whether the version orders are consistent with the assumption. */
   readonly allow: (orders: Orders) => boolean
-  /** Whether there is a register that cannot be in any such order; of that one nothing is assumed. */
+  /** Whether some register contradicts the assumption. `allow` ignores such registers. */
   readonly isRefuted: boolean
 }
 
@@ -32,13 +31,15 @@ function isLate({ transaction }: Write, earlier: readonly Write[], before: Relat
   return earlier.some((other) => has(before, transaction, other.transaction))
 }
 
-/** Of versions, which are called by their transactions; the one from before the history is the last number, and comes before all. */
+/**
+ * Returns the assumed order of a key's versions, identified by their writers. The initial version has the last index and precedes the rest.
+ */
 function pairsOf({ transactions, happened, writes, externalReads, source }: Observations, key: string, versions: string): Relation {
   const initial = transactions.length
   const touched = transactions.map((_, t): number[] => {
     const isOwn = (one: { readonly transaction: number; readonly key: string }): boolean => one.transaction === t && one.key === key
     const sources = externalReads.filter(isOwn).map((read) => ({ step: read.step, version: source(read) }))
-    // What it reads of its own before it writes it is wrong by itself.
+    // Ignore future reads of the transaction's own writes, which are a separate anomaly.
     const seen = sources.filter(({ version }) => version?.transaction !== t)
     const last = writes.filter((write) => isOwn(write) && write.isLast).map((write) => ({ step: write.step, version: write }))
     return [...seen, ...last]

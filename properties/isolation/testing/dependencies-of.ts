@@ -1,8 +1,8 @@
-/** The dependencies that a graph stands for, from transaction to transaction, whether through helper nodes or not. */
+/** Expands the helper nodes of a dependency graph. */
 import type { DependencyGraph } from '../cycles/dependency-graph.ts'
 import type { Edge, EdgeKind } from '../edge.ts'
 
-/** Each once. */
+/** Returns the distinct transaction-to-transaction dependencies that a graph encodes. */
 export function dependenciesOf({ csr, transactions }: DependencyGraph): readonly Edge[] {
   const found = new Map<string, Edge>()
   for (let from = 0; from < transactions; from++) {

@@ -1,4 +1,4 @@
-/** Facts written down by hand, without a history: who wrote each key in which order, and who read what. */
+/** Builds `Facts` from a hand-written description of version orders and reads. */
 import { invariant } from '../../../core/invariant.ts'
 import type { Edge } from '../edge.ts'
 import { type Facts, initialSlot } from '../facts.ts'
@@ -6,33 +6,33 @@ import { committed, initialVersion, readStep, type TransactionTable, unknownOutc
 
 export interface WrittenTransaction {
   readonly session?: number | string
-  /** Where in the history; transactions have times if any of them says so. */
+  /** The position in the history. The table has times if any transaction has a position. */
   readonly began?: number
   readonly ended?: number
-  /** By default it committed, and happened. `unknown`: it happened, but nobody saw it end. */
+  /** Defaults to `committed`. `unknown` is an indeterminate transaction that took effect. */
   readonly fate?: 'committed' | 'unknown' | 'never happened'
 }
 
 export interface WrittenKey {
-  /** Transactions, in the order of their writes. */
+  /** The writers with known positions, in version order. */
   readonly order?: readonly number[]
-  /** Those that wrote it too, nobody knows where in the order but after the others. */
+  /** The writers that follow those in `order`, in unknown order. */
   readonly unplaced?: readonly number[]
 }
 
-/** This transaction reads this key as that one wrote it, or before the history (`null`). */
+/** A read of the version that `writer` wrote, or of the initial version if `writer` is null. */
 export type WrittenRead = readonly [reader: number, key: string, writer: number | null]
 
 export interface WrittenFacts {
-  /** How many, or what each is like. */
+  /** The number of transactions, or a description of each. */
   readonly transactions: number | readonly WrittenTransaction[]
   readonly keys?: Readonly<Record<string, WrittenKey>>
-  /** Those of a transaction in program order. */
+  /** The reads, in program order within each transaction. */
   readonly reads?: readonly WrittenRead[]
   readonly extra?: readonly Edge[]
 }
 
-/** The table has a step for each read and then for each write of a transaction; versions have the numbers of slots. */
+/** Builds the facts and a matching table, in which each transaction's reads precede its writes and version IDs equal slot indices. */
 export function factsOf({ transactions, keys = {}, reads = [], extra = [] }: WrittenFacts): Facts {
   const all: readonly WrittenTransaction[] =
     typeof transactions === 'number' ? Array.from({ length: transactions }, () => ({})) : transactions

@@ -1,37 +1,40 @@
 /**
- * Histories of any length for measurements, one transaction at a time: clients of a store that keeps all versions of a key. As in Elle's
- * workloads a key is retired after some writes, so that lists stay short.
+ * Streams histories of any length for benchmarks, by simulating clients of a multiversion store. As in Elle's workloads, a key is retired
+ * after a number of writes, so that lists stay short.
  */
 import { seeded } from '../../../core/random.ts'
 import type { Transaction, TransactionOperation, TransactionStatus } from '../table/transaction.ts'
 
 export interface LargeOptions {
   readonly kind: 'list' | 'register'
-  /** How many transactions. */
+  /** The number of transactions. */
   readonly count: number
-  /** How many clients; 20 by default. */
+  /** The number of clients. Defaults to 20. */
   readonly sessions?: number
-  /** How many keys are in use at a time; 50 by default. */
+  /** The number of keys in use at a time. Defaults to 50. */
   readonly keys?: number
-  /** How many steps a transaction has at most; 4 by default. */
+  /** The maximum number of steps per transaction. Defaults to 4. */
   readonly stepsMax?: number
   /**
-   * How the store isolates transactions. `serializable` (the default) is strict: each takes effect as a whole at its end. `stale` differs
-   * from that in transactions that only read: they see the store as it was some time ago. With `snapshot` each sees what was there at
-   * its beginning, and one that would overwrite what it has not seen aborts; with `read-committed` each read sees what is there then.
+   * The store's isolation:
+   *
+   * - `serializable` (the default): each transaction executes atomically at its end, which is strictly serializable.
+   * - `stale`: likewise, but read-only transactions use an older snapshot.
+   * - `snapshot`: each transaction reads from a snapshot taken at its start, and aborts on a write conflict.
+   * - `read-committed`: each read returns the latest committed version.
    */
   readonly isolation?: 'serializable' | 'stale' | 'snapshot' | 'read-committed'
   readonly seed?: number
-  /** After how many writes a key is replaced by a new one; 32 by default. */
+  /** The number of writes after which a key is replaced. Defaults to 32. */
   readonly rotateKeysAfter?: number
-  /** Of 1000 transactions, how many abort without a reason, and of how many nobody learns the outcome; none by default. */
+  /** The number of spontaneously aborted and of indeterminate transactions per 1,000. Both default to 0. */
   readonly abortedPerMille?: number
   readonly unknownPerMille?: number
 }
 
 interface Key {
   readonly name: number
-  /** What was committed, and when. */
+  /** The committed values, and the commit number of each. */
   readonly values: number[]
   readonly commits: number[]
   written: number
@@ -39,7 +42,7 @@ interface Key {
 
 interface Planned {
   readonly key: Key
-  /** What it writes; 0: it reads. */
+  /** The value to write, or 0 for a read. */
   readonly value: number
 }
 
@@ -51,7 +54,7 @@ interface Session {
   snapshot: number
 }
 
-/** In the order in which they end; unknown ones where their clients give up. The same options give the same history. */
+/** Yields transactions in completion order. The history is deterministic for the options. */
 export function* generateTransactions(options: LargeOptions): Generator<Transaction> {
   const { kind, count, sessions = 20, keys = 50, stepsMax = 4, isolation = 'serializable', seed = 1, rotateKeysAfter = 32 } = options
   const { abortedPerMille = 0, unknownPerMille = 0 } = options
@@ -87,14 +90,14 @@ export function* generateTransactions(options: LargeOptions): Generator<Transact
   function plan(earlier: readonly Planned[]): Planned {
     const slot = below(keys)
     const key = inUse[slot] as Key
-    // At read committed a list that was read after an own append could still get others' elements before that.
+    // Under read committed, avoid reading a list after appending to it, since other appends could still commit ahead of this one.
     const mustWrite = isolation === 'read-committed' && earlier.some((step) => step.key === key && step.value > 0)
     if (below(2) === 0 && !mustWrite) return { key, value: 0 }
     if (++key.written >= rotateKeysAfter) inUse[slot] = newKey()
     return { key, value: key.written }
   }
 
-  /** The next step, which sees what was committed until then and what it wrote itself. */
+  /** Executes the next step against the commits up to `until` and the transaction's own writes. */
   function perform({ steps, done }: Session, until: number): void {
     const { key, value } = steps[done.length] as Planned
     if (value > 0) {
@@ -125,7 +128,7 @@ export function* generateTransactions(options: LargeOptions): Generator<Transact
       draw < unknownPerMille ? 'unknown' : isRefused || draw < unknownPerMille + abortedPerMille ? 'aborted' : 'committed'
     if (!isRefused && (status === 'committed' || (status === 'unknown' && below(2) === 0))) install(steps)
     client.began = -1
-    // As in Jepsen a client whose transaction has an unknown outcome goes on under another name.
+    // As in Jepsen, a client continues under a new process ID after an indeterminate transaction.
     if (status === 'unknown') client.process += sessions
     const results =
       status === 'aborted'

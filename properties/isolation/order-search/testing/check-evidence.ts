@@ -1,4 +1,4 @@
-/** Whether the evidence of a decision holds good by the definitions alone. */
+/** Verifies the witness or proof of a decision directly against the definitions of the levels. */
 import { expect } from 'vitest'
 import type { CycleStep } from '../../anomaly.ts'
 import type { Facts } from '../../facts.ts'
@@ -25,7 +25,7 @@ export function checkEvidence(facts: Facts, base: StrongBase, order: LevelOrder,
   }
 }
 
-/** Whether the proof of a violation holds good; one that was only searched is none. */
+/** Returns whether the proof of a violation is valid. A `searched` proof never is. */
 export function isProven(facts: Facts, base: StrongBase, order: LevelOrder, { core, proof }: StrongEvidence): boolean {
   return provesViolation({ facts, base, order, core: new Set(core) }, proof, [])
 }
@@ -37,7 +37,7 @@ interface Claim {
   readonly core: ReadonlySet<number>
 }
 
-/** @param given orders of writes that the proof may use */
+/** Checks a proof under the write orders in `assumed`. */
 function provesViolation(claim: Claim, proof: OrderProof, given: readonly WriteOrder[]): boolean {
   if (proof.kind === 'searched') return false
   if (proof.kind === 'either') {
@@ -61,7 +61,7 @@ function isForbidden({ facts, base, order, core }: Claim, cycle: readonly CycleS
     return { from: transaction, to: (cycle[i + 1] ?? (cycle[0] as CycleStep)).transaction, kind, key }
   })
   if (!edges.every((edge) => core.has(edge.from) && isDependency(facts, order, edge, given))) return false
-  // Relations are of 30 at most: the transactions of the cycle are numbered anew.
+  // A `Relation` holds at most 30 elements, so renumber the transactions of the cycle.
   const members = [...new Set(edges.map(({ from }) => from))]
   expect(members.length).toBeLessThanOrEqual(30)
   const own = edges.map((edge) => ({ ...edge, from: members.indexOf(edge.from), to: members.indexOf(edge.to) }))

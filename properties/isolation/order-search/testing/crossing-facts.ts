@@ -1,6 +1,6 @@
 /**
- * Facts of which the order of the writes is hard to find: blind writes of few keys, and readers that see some of them. Each transaction
- * sees a store as some level would show it, with the writes in an order that is drawn, so that some are at the level and some nearly.
+ * Generates facts whose version order is hard to find, using blind writes to few keys. Transactions read from lagging snapshots and are
+ * occasionally stale, so some histories satisfy a level and others narrowly miss it.
  */
 import fc from 'fast-check'
 import type { Facts } from '../../facts.ts'
@@ -12,13 +12,13 @@ export interface CrossingOptions {
   readonly transactions: number
   readonly keys: number
   readonly sessions: number
-  /** Of 100 reads, how many see an older version than the store would show. */
+  /** The percentage of reads that return the version before the one in their snapshot. */
   readonly stalePercent: number
-  /** How far back the snapshot of a transaction may lie. */
+  /** The maximum age of a snapshot, in transactions. */
   readonly lag: number
 }
 
-/** Registers without reads of what is overwritten. The same options and seed give the same facts. */
+/** Generates a register history with only blind writes. The result is deterministic for the options and seed. */
 export function crossingFacts({ transactions, keys, sessions, stalePercent, lag }: CrossingOptions, seed: number): Facts {
   let state = seed * 2654435761 + 1
   const below = (bound: number): number => {
@@ -44,7 +44,7 @@ export function crossingFacts({ transactions, keys, sessions, stalePercent, lag 
       const back = below(100) < stalePercent ? 2 : 1
       steps.push({ f: 'read', key, value: seen.at(-back)?.value ?? null })
     }
-    // What is read and written by one transaction would show the order.
+    // Drop reads of keys that the transaction writes, because they would reveal the version order.
     const blind = steps.filter(({ f, key }) => f === 'write' || !written.has(key as number))
     for (const { f, key } of blind) if (f === 'write') versions[key as number]?.push({ value: t + 1, at: t })
     all.push({ process: t % sessions, status: 'committed', steps: blind, began: null, ended: null })
