@@ -1,11 +1,11 @@
-/** The slots of each transaction. */
+/** Indexes the slots by their writing transaction. */
 import type { Facts } from './facts.ts'
 import { grouped } from './graph/groups.ts'
 
 export interface WrittenSlots {
-  /** `count + 1` bounds: the slots of a transaction are those from `from[t]` to before `from[t + 1]`. */
+  /** `count + 1` offsets. The slots of transaction t are the range [`from[t]`, `from[t + 1]`) of `slot`. */
   readonly from: Int32Array
-  /** Slots, those of a transaction in order of their keys. */
+  /** The slots, sorted by transaction and then by key. */
   readonly slot: Int32Array
   /** The key of each slot. */
   readonly keyOf: Int32Array
@@ -18,7 +18,7 @@ export function writtenSlots({ table, slots, slotsFrom, writer }: Facts): Writte
   return { from, slot: members, keyOf }
 }
 
-/** The slot of a transaction and a key, or -1. */
+/** Returns the slot that a transaction wrote for a key, or -1. */
 export function slotOf({ from, slot, keyOf }: WrittenSlots, transaction: number, key: number): number {
   let low = from[transaction] as number
   let high = from[transaction + 1] as number

@@ -1,33 +1,33 @@
 /**
- * Small histories of transactions with much going on. Reads drawn at random are nearly always nonsense, so a database is run that is
- * weak in one of several ways: transactions take effect in some order, and what each of them sees of the earlier ones is drawn in a way
- * that some level allows. Smaller numbers mean a better database, so that examples shrink towards order.
+ * Generates small, dense transactional histories. Purely random reads would almost always be invalid, so this simulates a database with a
+ * randomly chosen weakness: transactions take effect in some order, and each sees a subset of the earlier ones that some level allows.
+ * Smaller numbers mean a better-behaved database, so counterexamples shrink towards serial histories.
  */
 import fc from 'fast-check'
 import type { Value } from '../../../core/value.ts'
 import type { Transaction, TransactionOperation, TransactionStatus } from '../table/transaction.ts'
 
 export interface TransactionsOptions {
-  /** What the keys are: of `mixed` the first one is a list, the next a register and so on. */
+  /** The key type. With `mixed`, keys alternate between lists and registers, starting with a list. */
   readonly kind: 'list' | 'register' | 'mixed'
-  /** 6 by default. */
+  /** Defaults to 6. */
   readonly transactionsMax?: number
-  /** 4 by default. */
+  /** Defaults to 4. */
   readonly stepsMax?: number
-  /** 3 by default. */
+  /** Defaults to 3. */
   readonly keys?: number
-  /** 4 by default. */
+  /** Defaults to 4. */
   readonly sessions?: number
-  /** Whether some reads see what no level above read uncommitted allows, contradict each other or the own writes. */
+  /** Whether to corrupt some reads, producing anomalies such as aborted reads, incompatible orders and internal inconsistency. */
   readonly faults?: boolean
   /**
-   * How many orders of the writes there may be, if no list shows any of it; 150 by default. Writes beyond that become reads. It bounds
-   * the time that reference.ts takes.
+   * A bound on the number of possible version orders, which limits the running time of reference.ts. Writes that would exceed it become
+   * reads. Defaults to 150.
    */
   readonly ordersMax?: number
 }
 
-/** Histories in which the transactions are in the order in which they ended. Written values are unique in each key, and positive. */
+/** Returns an arbitrary for histories in completion order. Written values are positive and unique per key. */
 export function transactionsArb(options: TransactionsOptions): fc.Arbitrary<Transaction[]> {
   const { transactionsMax = 6, stepsMax = 4, keys = 3, sessions = 4 } = options
   const bits = fc.nat(2 ** transactionsMax - 1)
@@ -59,48 +59,47 @@ function exactly<T>(length: number, item: fc.Arbitrary<T>): fc.Arbitrary<T[]> {
 }
 
 /**
- * What a transaction sees of those that took effect before it. Those whose anomalies take several transactions that happen to fit
- * are there more often.
+ * The simulated databases, by which earlier transactions are visible. Those whose anomalies need a rare coincidence are listed repeatedly.
  */
 const databases = [
-  /** All. */
+  /** All earlier transactions. */
   'serial',
-  /** All before some point, with nothing after it that writes the same keys. */
+  /** A prefix of them. A write conflict with a later one aborts the transaction. */
   'snapshot',
-  /** All before some point. */
+  /** A prefix of them. */
   'prefix',
-  /** Some, with all that those saw, and all that wrote the same keys. */
+  /** A causally closed subset that includes all writers of the same keys. */
   'parallel',
   'parallel',
   'parallel',
-  /** Some, with all that those saw. */
+  /** A causally closed subset. */
   'causal',
   'causal',
-  /** Some. */
+  /** Any subset. */
   'atomic',
   'atomic',
-  /** From read to read more. */
+  /** A subset that grows with each read. */
   'monotonic',
-  /** At each read some. */
+  /** An independent subset for each read. */
   'committed',
   'committed',
-  /** Also what took effect after it. */
+  /** Later transactions may be visible too. */
   'circular',
   'circular',
-  /** Some, of writes that are in another order in each key. */
+  /** Any subset, with a different write order for each key. */
   'dirty',
 ] as const
 
 interface Script {
   readonly database: (typeof databases)[number]
-  /** How many keys there are. */
+  /** The number of keys. */
   readonly keys: number
   readonly plans: readonly Plan[]
-  /** Each transaction only reads, one key after the other, or only writes, and a single key. */
+  /** Whether each transaction either only reads consecutive keys or only writes one key. */
   readonly isDivided: boolean
-  /** Sessions: each turn begins or ends a transaction of that session. */
+  /** The schedule. Each entry is a session, which begins or ends a transaction in that turn. */
   readonly turns: readonly number[]
-  /** How much earlier than its end a transaction may take effect, which can be before it began. */
+  /** Scales how long before its end a transaction takes effect, which may be before it began. */
   readonly delay: number
   readonly seesItsSession: boolean
   readonly namesSessions: boolean
@@ -108,25 +107,25 @@ interface Script {
 }
 
 interface Plan {
-  /** 0: there is no such transaction. */
+  /** 0 omits the transaction. */
   readonly presence: number
   readonly steps: readonly PlannedStep[]
   readonly fate: number
   readonly lag: number
-  /** Bit i: does not see transaction i, where the database leaves that open. */
+  /** Bit i hides transaction i, if the database allows that. */
   readonly unseen: number
 }
 
 interface PlannedStep {
-  /** 0 and 1: there is no such step; up to 5 a read, else a write. */
+  /** 0 and 1 omit the step, 2 to 5 are reads, and higher values are writes. */
   readonly act: number
   readonly key: number
-  /** What goes wrong with a read; nothing for most numbers. */
+  /** Selects a fault for a read. Most values select none. */
   readonly whim: number
   readonly choice: number
 }
 
-/** A transaction while the database runs. */
+/** A transaction in the simulation. */
 interface Actor {
   readonly steps: readonly Act[]
   readonly lag: number
@@ -135,7 +134,7 @@ interface Actor {
   readonly session: number
   readonly began: number
   readonly ended: number
-  /** Where it stands among the effects. */
+  /** The time at which it takes effect. */
   readonly at: number
   readonly status: TransactionStatus
   readonly tookEffect: boolean
@@ -214,7 +213,7 @@ function play(script: Script, { kind, ordersMax = 150, faults = false }: Transac
     })
   }
 
-  /** What a read finds before the transaction's own writes. */
+  /** Returns the elements that a read observes before its transaction has written the key. */
   function othersSeen(actor: Actor, { key, whim, choice }: Act, view: Set<Actor>): Element[] {
     const all = contents(key)
     const { database } = script
@@ -226,12 +225,12 @@ function play(script: Script, { kind, ordersMax = 150, faults = false }: Transac
       ? [undefined, ...all.filter((element) => element.isLast && element.actor !== actor)].at(whim % (all.length + 1))
       : all.findLast((element) => element.isLast && visible.includes(element.actor))
     const before = last === undefined ? [] : all.slice(0, all.indexOf(last) + 1)
-    // A transaction cannot see a list with its own appends in the middle.
+    // Truncate at the transaction's own first append, which it cannot see in the middle of a list.
     const mine = before.findIndex((element) => element.actor === actor)
     return mine === -1 ? before : before.slice(0, mine)
   }
 
-  /** What a transaction that has written a key finds before its own writes: what it found earlier, or what really is before them. */
+  /** Returns the prefix before a transaction's own writes: either the one that it read earlier, or the actual one. */
   function othersBeforeOwn(actor: Actor, { key, choice }: Act, found: readonly Element[] | undefined): readonly Element[] {
     if (found !== undefined && choice % 2 === 0) return found
     const all = contents(key)
@@ -239,7 +238,7 @@ function play(script: Script, { kind, ordersMax = 150, faults = false }: Transac
     return mine === -1 ? (found ?? []) : all.slice(0, mine)
   }
 
-  /** What a read returns that something goes wrong with. */
+  /** Applies the step's fault, if any, to a read's result. */
   function spoiled(actor: Actor, { key, whim }: Act, step: number, values: readonly number[], own: number): readonly number[] {
     const ofOthers = written.filter((element) => element.key === key && element.actor !== actor)
     const add = (element: Element | undefined, at = values.length): readonly number[] =>
@@ -280,7 +279,7 @@ function shown(values: readonly number[], isList: boolean): Value {
   return isList ? values : (values.at(-1) ?? null)
 }
 
-/** What a transaction sees from its beginning of those that took effect before it. */
+/** Returns the earlier transactions that are visible when a transaction starts. */
 function visibleTo(script: Script, actor: Actor, effects: readonly Actor[], sees: ReadonlyMap<Actor, ReadonlySet<Actor>>): Set<Actor> {
   const { database, delay, seesItsSession } = script
   const isOfSession = (other: Actor): boolean => seesItsSession && other.session === actor.session && other.ended < actor.began
@@ -315,7 +314,7 @@ function writeSameKey(a: Actor, b: Actor): boolean {
   return a.steps.some((step) => step.isWrite && b.steps.some((other) => other.isWrite && other.key === step.key))
 }
 
-/** Who begins and ends when, in which session, and who takes effect when, if at all. */
+/** Assigns each transaction its session, start, end, outcome and time of effect. */
 function scheduled({ plans, turns, delay, seesItsSession }: Script, acts: readonly (readonly Act[])[]): Actor[] {
   const actors: Actor[] = []
   const open = new Map<number, { readonly number: number; readonly began: number }>()
@@ -350,7 +349,7 @@ function scheduled({ plans, turns, delay, seesItsSession }: Script, acts: readon
   return actors
 }
 
-/** What the transactions do: reads instead of writes where there would be more orders of the writes. */
+/** Returns each transaction's steps, turning writes into reads to stay within `ordersMax`. */
 function actsOf({ plans, keys, isDivided }: Script, ordersMax: number): Act[][] {
   const writers = new Map<number, Set<Plan>>()
   let orders = 1

@@ -1,40 +1,39 @@
 /**
- * A small database that runs scripts: which transaction does what, step after step, in an isolation mode. What has to wait for others
- * happens once it may; who would wait forever aborts. A key holds a list of what was appended to it, so that reads show the order of
- * the writes.
+ * A small database that runs an interleaving of transactions under an isolation mode. A blocked step runs once its locks are free, and a
+ * transaction that would deadlock aborts. Each key holds a list of appended values, so that reads reveal the version order.
  */
 import type { Transaction, TransactionOperation } from '../table/transaction.ts'
 
-/** From the weakest; `item-locks` and `snapshot-isolation` each allow what the other forbids. */
+/** The modes, weakest first. `item-locks` and `snapshot-isolation` are incomparable. */
 export const modes = [
-  /** Everything happens in place, and everybody sees it. */
+  /** Writes happen in place, without locks. */
   'none',
-  /** Who has written a key keeps others from writing it until the end. */
+  /** Adds write locks, held until the transaction ends. */
   'read-uncommitted',
-  /** Also, others see only what is committed and published. */
+  /** Additionally, only committed and published writes are visible. */
   'read-committed',
-  /** Also, all that a transaction wrote is published with its commit. */
+  /** Additionally, a commit publishes all of its writes at once. */
   'monotonic-atomic-view',
-  /** Also, who has read a key keeps others from writing it; but there is no lock on what does not exist. */
+  /** Adds read locks, but not on keys that are still empty. */
   'item-locks',
-  /** Each transaction sees what was committed at its first step, and aborts if it has written what another has changed since then. */
+  /** Each transaction reads from a snapshot taken at its first step. The first committer wins a write conflict. */
   'snapshot-isolation',
-  /** Also, one that writes aborts if another has changed what it has read, be it that there was nothing. */
+  /** Additionally, a writer aborts if any key that it read, even an empty one, has changed since its snapshot. */
   'serializable',
 ] as const
 
 export type Mode = (typeof modes)[number]
 
-/** The name of a transaction and what it does. */
+/** A transaction's name and its next operation. */
 export type ScriptStep =
   | readonly [name: string, does: 'append', key: string, value: number]
-  /** Several keys: those of a table, in which a predicate would have looked. */
+  /** A read of several keys models a predicate read of a table. */
   | readonly [name: string, does: 'read', ...keys: string[]]
-  /** Some keys may stay for others as they were until `publish`, where the mode allows that. */
+  /** The listed keys stay invisible to other transactions until `publish`, if the mode allows that. */
   | readonly [name: string, does: 'commit', ...publishedLater: string[]]
   | readonly [name: string, does: 'publish' | 'abort']
 
-/** @returns the transactions, each a session of its own, in the order of their first steps */
+/** Runs a script and returns its transactions in order of their first steps, each in its own session. */
 export function runScript(mode: Mode, script: readonly ScriptStep[]): Transaction[] {
   const database = new Database(mode)
   for (const step of script) database.take(step)
@@ -49,17 +48,17 @@ interface Element {
 interface Actor {
   readonly name: string
   readonly began: number
-  /** How many transactions had committed at its first step. */
+  /** The number of commits before its first step. */
   readonly snapshot: number
   readonly steps: TransactionOperation[]
-  /** What it has to do once others let it, in order. */
+  /** Its queued steps, of which the first is blocked. */
   readonly waiting: ScriptStep[]
-  /** The keys that it has read, and those of them in which there was something. */
+  /** The keys that it has read, and the subset that were non-empty. */
   readonly looked: Set<string>
   readonly locked: Set<string>
   status: 'running' | 'committed' | 'aborted'
   ended: number | null
-  /** As how many-th it committed. */
+  /** Its 1-based commit number, or 0. */
   commit: number
   publishedLater: readonly string[]
 }
@@ -118,7 +117,7 @@ class Database {
     return actor
   }
 
-  /** Does what can be done. */
+  /** Runs queued steps until all are blocked. */
   #proceed(): void {
     for (let isDone = false; !isDone; ) {
       isDone = true
@@ -184,7 +183,7 @@ class Database {
     }
   }
 
-  /** Those for whose end a step has to wait. */
+  /** Returns the transactions whose locks block a step. */
   #blockers(actor: Actor, step: ScriptStep): Actor[] {
     if (this.#mode === 'none' || this.#hasSnapshots || (step[1] !== 'append' && step[1] !== 'read')) return []
     const [, does, ...rest] = step

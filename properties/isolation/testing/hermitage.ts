@@ -1,13 +1,10 @@
 /**
- * The ten scenarios of Hermitage (Kleppmann, Hermitage: Testing the I in ACID, 2014; after Adya, Weak Consistency, MIT 1999, and Bailis
- * et al., Highly Available Transactions, VLDB 2013): each a script that a database in a weak mode lets happen, and what Adya and
- * Bailis say about it.
+ * The ten Hermitage scenarios (Kleppmann, Hermitage: Testing the I in ACID, 2014; after Adya, Weak Consistency, MIT 1999, and Bailis et
+ * al., Highly Available Transactions, VLDB 2013). Each has a script, the modes that allow its anomaly, and the expected verdicts.
  *
- * Two differ from the original. Its dirty write is told from the final state; here T2 also overtakes T1 on the second key, since two
- * transactions that merely overwrite each other's uncommitted writes in one order do no harm that a history shows. And its predicates
- * are reads of all keys of a table here, also of those in which there is nothing yet: what is inserted then is an item that had been
- * read as absent. What predicates show as predicate-many-preceders and as G2 is therefore a G-single and a G2 of items here,
- * and violates repeatable read too, which says nothing about predicates.
+ * They differ from the original in two ways. Hermitage detects a dirty write from the final state; here T2 also overtakes T1 on the second
+ * key, because overwriting uncommitted writes in a consistent order leaves no trace in a history. Predicate reads are modelled as reads of
+ * all keys, including empty ones. PMP and G2 therefore appear as G-single and G2-item, and also violate repeatable read.
  */
 import { isList } from '../../../core/value.ts'
 import type { AnomalyName } from '../anomaly.ts'
@@ -18,13 +15,13 @@ import { type Mode, runScript, type ScriptStep } from './hermitage-database.ts'
 export interface Scenario {
   readonly name: string
   readonly script: readonly ScriptStep[]
-  /** The modes that let it happen; the history is from the strongest of them. */
+  /** The modes that allow the anomaly. `transactions` comes from the last of them. */
   readonly happensIn: readonly Mode[]
   readonly transactions: readonly Transaction[]
-  /** What there must be. */
+  /** An anomaly that the checker must report. */
   readonly anomaly: AnomalyName
   readonly violates: readonly LevelBase[]
-  /** All other levels. */
+  /** The base levels that hold: all except `violates`. */
   readonly allows: readonly LevelBase[]
 }
 
@@ -112,7 +109,7 @@ export const hermitage: readonly Scenario[] = [
     allows: ['read-uncommitted', 'read-committed', 'item-cut-isolation'],
   }),
   scenario({
-    // T1 looks for what fulfils a predicate: z is not there, and the second time it is.
+    // T1 repeats a predicate read, and z appears only the second time.
     name: 'PMP: predicate-many-preceders',
     script: [
       ['T1', 'read', 'x', 'y', 'z'],
@@ -170,7 +167,7 @@ export const hermitage: readonly Scenario[] = [
     allows: levelBases.filter((base) => base !== 'update-serializable' && base !== 'repeatable-read' && base !== 'serializable'),
   }),
   scenario({
-    // Both look for what fulfils a predicate, find nothing, and insert something that would.
+    // Both transactions find no rows for a predicate, and then insert a matching one.
     name: 'G2: anti-dependency cycles',
     script: [
       ['T1', 'read', 'x', 'y', 'z', 'w'],
@@ -186,14 +183,14 @@ export const hermitage: readonly Scenario[] = [
   }),
 ]
 
-/** A scenario's history in any mode. */
+/** Runs a scenario in a mode, after a setup transaction. */
 export function runScenario({ script }: Pick<Scenario, 'script'>, mode: Mode): Transaction[] {
   return runScript(mode, [...start, ...script])
 }
 
 /**
- * A history of lists as one of registers, of which a read shows the last element. What only the order of the writes tells, as dirty
- * writes, is then not to be seen.
+ * Converts a list history to registers, in which a read returns the last element. Anomalies that only the version order reveals, such as
+ * dirty writes, become invisible.
  */
 export function asRegisters(transactions: readonly Transaction[]): Transaction[] {
   return transactions.map((transaction) => ({

@@ -7,7 +7,7 @@ import type { TransactionTable } from '../table/transaction-table.ts'
 import { transactionOfStep } from '../table/transaction-table.ts'
 import { written } from './written-transactions.ts'
 
-/** The anomalies of transactions that are written down: name, key, transactions, and steps as `transaction.step`. */
+/** Infers the anomalies of a textual history, formatted as `name key: transactions | steps`. Each step is `transaction.step`. */
 export function anomaliesIn(text: string, options: InferOptions = {}): string[] {
   const table = tableOf(written(text))
   return infer(table, options).anomalies.map(
@@ -20,7 +20,7 @@ export function factsIn(text: string, options: InferOptions = {}): Facts {
   return infer(tableOf(written(text)), options).facts
 }
 
-/** The writers of a key: in their order, then those without a place in brackets. */
+/** Formats a key's writers in version order, followed by the unordered ones in parentheses. */
 export function writersOf({ table, slotsFrom, writer, place }: Facts, key: string): string {
   const k = table.keys.indexOf(key)
   const shown: string[] = []
@@ -29,7 +29,7 @@ export function writersOf({ table, slotsFrom, writer, place }: Facts, key: strin
   return shown.join(' ')
 }
 
-/** Reader, key and writer of each read; `-` for what was there before the history. */
+/** Formats each read as `reader key writer`, with `-` for the initial version. */
 export function readsOf({ table, readsFrom, readSlot, readKey, writer }: Facts): string[] {
   return Array.from({ length: table.count }, (_, t) =>
     Array.from(readSlot.subarray(readsFrom[t], readsFrom[t + 1]), (slot, i) => {

@@ -2,8 +2,8 @@ import type { Value } from '../../../core/value.ts'
 import type { Transaction, TransactionOperation } from '../table/transaction.ts'
 
 /**
- * The histories that one may be in which registers are given their initial value again: in each of them every read of that value saw either
- * what was there at first, which is null, or the write, which has a value of its own.
+ * Enumerates the unambiguous interpretations of a history in which registers are rewritten with their initial value. Each such write gets a
+ * distinct value, and each read of the initial value becomes a read of either null or that write.
  */
 export function initialReadings(transactions: readonly Transaction[], initial: Value = null): Transaction[][] {
   const isInitial = (value: Value | undefined): boolean => value === null || value === initial

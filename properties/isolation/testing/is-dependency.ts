@@ -1,17 +1,20 @@
-/** Whether one transaction depends on another as an edge says, by the definitions in edge.ts alone. */
+/** Checks a dependency edge directly against the definitions in edge.ts. */
 import { type Edge, rt, rw, so, wr, ww } from '../edge.ts'
 import { type Facts, initialSlot } from '../facts.ts'
 import type { LevelOrder } from '../level.ts'
 import { isOrdered } from './literal-levels.ts'
 
-/** Of the writes of a key by two transactions. */
+/** States that transaction `first` wrote `key` before `second` did. */
 export interface WriteOrder {
   readonly key: number
   readonly first: number
   readonly second: number
 }
 
-/** @param given orders of writes that are taken for known */
+/**
+ * Returns whether the facts imply an edge.
+ * @param assumed write orders to treat as known
+ */
 export function isDependency(facts: Facts, order: LevelOrder, edge: Edge, given: readonly WriteOrder[] = []): boolean {
   const { from, to, kind, key } = edge
   const { writer, place, extra } = facts
@@ -35,7 +38,7 @@ export function isDependency(facts: Facts, order: LevelOrder, edge: Edge, given:
   }
 }
 
-/** The slots that a transaction saw of a key. */
+/** Returns the slots of a key that a transaction read. */
 function seenBy({ readsFrom, readSlot, readKey }: Facts, transaction: number, key: number): number[] {
   const reads = Array.from(readSlot.keys()).slice(readsFrom[transaction], readsFrom[transaction + 1])
   return reads.filter((read) => readKey[read] === key).map((read) => readSlot[read] as number)

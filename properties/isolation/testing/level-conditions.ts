@@ -1,4 +1,4 @@
-/** What each level asks of the dependencies of a handful of transactions, in the words of level.ts. */
+/** The conditions of level.ts, transcribed into relational algebra for a few transactions. */
 import type { LevelBase } from '../level.ts'
 import { closure, compose, isAcyclic, isIrreflexive, optional, type Relation, union, within } from './reference-relations.ts'
 
@@ -6,14 +6,14 @@ export interface Situation {
   readonly WW: Relation
   readonly WR: Relation
   readonly RW: Relation
-  /** The order that the variant adds; for causal consistency at least that of sessions. */
+  /** The order that the variant adds. For causal consistency it includes session order. */
   readonly O: Relation
   readonly isUpdate: (transaction: number) => boolean
-  /** Whether a transaction reads, after it has read from S, a version of a key that S's own write of the key follows. */
+  /** Returns whether a transaction reads from S and later reads a version that precedes S's write of that key. */
   readonly hasStaleRead: () => boolean
 }
 
-/** Those that are conditions on dependencies. */
+/** The levels that are defined by a condition on dependencies. */
 export type DependencyBase = Exclude<LevelBase, 'item-cut-isolation'>
 
 const committed = ({ WR, WW, O }: Situation): Relation => union(WR, WW, O)

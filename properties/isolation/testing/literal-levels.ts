@@ -1,4 +1,4 @@
-/** The levels by their conditions, on facts, by trying every order of the writes of a few transactions. */
+/** A brute-force reference that checks a level on `Facts` by enumerating every version order. */
 import { type EdgeKind, rt, rw, so, wr, ww } from '../edge.ts'
 import { type Facts, initialSlot } from '../facts.ts'
 import type { LevelOrder } from '../level.ts'
@@ -6,7 +6,7 @@ import { type DependencyBase, fulfils } from './level-conditions.ts'
 import { permutations } from './reference-orders.ts'
 import { type Relation, relation } from './reference-relations.ts'
 
-/** Between two transactions. */
+/** A dependency between two transactions, without its key. */
 export interface Dependency {
   readonly from: number
   readonly to: number
@@ -20,7 +20,7 @@ export interface FactsRead {
   readonly read: number
 }
 
-/** Of each slot its place among those of its key, for a choice that fulfils the level; null: there is none. */
+/** Returns a version order that satisfies the level, as each slot's position within its key, or null if there is none. */
 export function literalOrders(facts: Facts, base: DependencyBase, order: LevelOrder): Int32Array | null {
   for (const ranks of allRanks(facts)) if (fulfilsLiterally(facts, base, order, ranks)) return ranks
   return null
@@ -31,7 +31,7 @@ export function fulfilsLiterally(facts: Facts, base: DependencyBase, order: Leve
   return isFulfilled(dependencies, facts.table.count, updatesOf(facts), base, () => hasStaleRead(facts, ranks))
 }
 
-/** Causal consistency has session order in all variants. */
+/** Returns the effective client order. Causal consistency always includes session order. */
 export function orderOf(base: DependencyBase, order: LevelOrder): LevelOrder {
   return base === 'causal' && order === 'none' ? 'session' : order
 }
@@ -40,7 +40,7 @@ export function updatesOf({ writer }: Facts): ReadonlySet<number> {
   return new Set(writer)
 }
 
-/** Whether a level allows these dependencies. */
+/** Returns whether a level allows these dependencies. */
 export function isFulfilled(
   dependencies: readonly Dependency[],
   count: number,
@@ -57,7 +57,7 @@ export function relationOf(dependencies: readonly Dependency[], count: number, k
   return relation(count, (s, t) => chosen.some(({ from, to }) => from === s && to === t))
 }
 
-/** Whether the first transaction comes before the second in the order that a variant adds. */
+/** Returns whether `from` precedes `to` in session order or real-time order. */
 export function isOrdered({ table, happened }: Facts, from: number, to: number, kind: typeof so | typeof rt): boolean {
   if (from === to || happened[from] !== 1 || happened[to] !== 1) return false
   if (kind === so) return from < to && table.session[from] !== -1 && table.session[from] === table.session[to]
@@ -65,7 +65,10 @@ export function isOrdered({ table, happened }: Facts, from: number, to: number, 
   return table.hasTimes && ended !== -1 && ended < (table.began[to] as number)
 }
 
-/** @param ranks where each slot is in an order of the writes; by default, only what is known of that counts */
+/**
+ * Returns all pairwise dependencies.
+ * @param ranks each slot's position in the version order; defaults to the known partial order
+ */
 export function literalDependencies(facts: Facts, order: LevelOrder, ranks: Int32Array = knownRanks(facts)): Dependency[] {
   const { table, slotsFrom, writer, extra } = facts
   const kinds = order === 'none' ? [] : order === 'session' ? ([so] as const) : ([so, rt] as const)
@@ -102,12 +105,12 @@ export function slotsOfKey({ slots, slotsFrom }: Facts, key: number): number[] {
   return Array.from({ length: slots }, (_, slot) => slot).slice(slotsFrom[key], slotsFrom[key + 1])
 }
 
-/** What has no place comes after what has one. */
+/** Ranks the slots by known position, with all unordered slots tied for last. */
 function knownRanks({ place }: Facts): Int32Array {
   return place.map((at) => (at === -1 ? place.length : at))
 }
 
-/** A transaction misses what it has read of another one before. */
+/** Returns whether a transaction reads from a writer and later misses one of that writer's writes. */
 function hasStaleRead(facts: Facts, ranks: Int32Array): boolean {
   const { writer } = facts
   const reads = readsOf(facts)
@@ -122,7 +125,7 @@ function hasStaleRead(facts: Facts, ranks: Int32Array): boolean {
   )
 }
 
-/** All orders of each key in which what has a place is there, and all else after it. */
+/** Enumerates the version orders that extend the known positions. */
 function* allRanks(facts: Facts, key = 0): Generator<Int32Array> {
   if (key === facts.slotsFrom.length - 1) {
     yield facts.place.slice()

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import type { Transaction, TransactionOperation, TransactionStatus } from '../table/transaction.ts'
 
-/** Histories in which most reads are nonsense: any lists of what was appended, or perhaps not. */
+/** Histories with unconstrained read results, most of which are invalid. */
 export const nonsense: fc.Arbitrary<Transaction[]> = fc
   .array(
     fc.record({
@@ -37,7 +37,7 @@ export const nonsense: fc.Arbitrary<Transaction[]> = fc
           return { f: 'read', key, value: k === 'x' ? seen : (seen[0] ?? null) }
         }),
         began: 2 * t,
-        // Those without a session overlap with the next one.
+        // A transaction without a session overlaps the next one.
         ended: status === 'unknown' ? null : 2 * t + (process === null ? 3 : 1),
       }),
     )

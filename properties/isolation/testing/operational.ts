@@ -1,7 +1,7 @@
 /**
- * The main levels by what systems do, not by dependencies: the second opinion on reference.ts, of histories of up to four transactions.
- * A list is a value like any other here: an append makes a new version on top of the last one, whether its transaction sees that or
- * not. What it then reads is the version that it made, so that it can read it only if it sees the last one.
+ * Operational definitions of the main levels, as an independent check of reference.ts on histories of up to four transactions. A list is
+ * treated as an ordinary value: an append creates a version on top of the latest one, whether or not that is visible. A transaction can
+ * therefore read its own append only if it sees the latest version.
  */
 import { equal, isList, keyOf, type Value } from '../../../core/value.ts'
 import type { IsolationLevel, LevelBase, LevelOrder } from '../level.ts'
@@ -11,7 +11,10 @@ type Decision = Partial<Record<LevelBase, boolean>>
 type Before = (a: Transaction, b: Transaction) => boolean
 type Contents = ReadonlyMap<string, Value>
 
-/** One transaction after another on a store: serializable, and update serializable, where each reader may see another such execution. */
+/**
+ * Decides serializability and update serializability by replaying serial orders. For the latter, each read-only transaction may use a
+ * different serial order, provided that all agree on the version order.
+ */
 export function levelsByReplay(transactions: readonly Transaction[]): ReadonlyMap<IsolationLevel, boolean> {
   return forEveryOrder(transactions, (happened, before) => {
     const executions = (some: readonly Transaction[]): Set<string> =>
@@ -27,9 +30,8 @@ export function levelsByReplay(transactions: readonly Transaction[]): ReadonlyMa
 }
 
 /**
- * Starts and commits in some order: each transaction reads the store as it was at its start, and commits only if nothing that it
- * writes has changed since then (Berenson et al., SIGMOD 1995). What is before another by the order of the variant commits before
- * that starts.
+ * Decides snapshot isolation by interleaving starts and commits (Berenson et al., SIGMOD 1995). A transaction reads the store as of its
+ * start, and commits only if no key that it writes has changed since. Its predecessors in the variant's order must commit before it starts.
  */
 export function levelsBySnapshots(transactions: readonly Transaction[]): ReadonlyMap<IsolationLevel, boolean> {
   return forEveryOrder(transactions, (happened, before) => {
@@ -54,9 +56,9 @@ export function levelsBySnapshots(transactions: readonly Transaction[]): Readonl
 }
 
 /**
- * A total order of the transactions, arbitration, and for each transaction a set of earlier ones that it sees, with those that the
- * variant's order puts before it; it reads of each key the last version that it sees (Cerone, Bernardi and Gotsman, A Framework for
- * Transactional Consistency Models with Atomic Visibility, CONCUR 2015: EXT and INT; SESSION is the order of the variant).
+ * Decides levels by enumerating arbitration and visibility relations (Cerone, Bernardi and Gotsman, A Framework for Transactional
+ * Consistency Models with Atomic Visibility, CONCUR 2015). Each transaction reads the last visible version of a key (EXT and INT), and
+ * visibility includes the variant's order (SESSION).
  */
 export function levelsByVisibility(transactions: readonly Transaction[]): ReadonlyMap<IsolationLevel, boolean> {
   return forEveryOrder(transactions, (happened, before) => {
@@ -103,8 +105,8 @@ export function levelsByVisibility(transactions: readonly Transaction[]): Readon
 }
 
 /**
- * As by visibility, but what a transaction sees may grow from read to read (Bailis et al., Highly Available Transactions, VLDB 2013):
- * what it has seen of another transaction is there from then on, with all else that this one wrote.
+ * Decides monotonic atomic view, in which visibility may grow with each read (Bailis et al., Highly Available Transactions, VLDB 2013).
+ * Once a transaction is visible, all its writes stay visible.
  */
 export function levelsByGrowingVisibility(transactions: readonly Transaction[]): ReadonlyMap<IsolationLevel, boolean> {
   return forEveryOrder(transactions, (happened, before) => ({
@@ -124,7 +126,7 @@ function growingViewExplains(
 ): boolean {
   interface View {
     readonly visible: readonly Transaction[]
-    /** What the reads so far found there before the transaction's own writes. */
+    /** Per key: the value last observed beneath the transaction's own writes. */
     readonly found: Contents
     readonly written: Contents
     readonly appended: ReadonlyMap<string, readonly Value[]>
@@ -151,7 +153,7 @@ function growingViewExplains(
   return proceed(0, { visible: [], found: new Map(), written: new Map(), appended: new Map() })
 }
 
-/** Decides the variants of levels of what happened: what had an unknown outcome may have happened or not. */
+/** Runs `decide` for each client order and each subset of the indeterminate transactions. A level holds if it holds for some subset. */
 function forEveryOrder(
   transactions: readonly Transaction[],
   decide: (happened: readonly Transaction[], before: Before) => Decision,
@@ -177,14 +179,14 @@ function isBefore(transactions: readonly Transaction[], a: Transaction, b: Trans
   return order === 'real-time' && a.status === 'committed' && a.ended !== null && b.began !== null && a.ended < b.began
 }
 
-/** Causal consistency has session order. */
+/** Returns the name of a variant. Plain `causal` already includes session order. */
 function nameOf(base: LevelBase, order: LevelOrder): IsolationLevel | null {
   if (order === 'none') return base === 'causal' ? null : base
   if (order === 'session') return base === 'causal' ? base : (`strong-session-${base}` as IsolationLevel)
   return base === 'serializable' ? 'strict-serializable' : (`strong-${base}` as IsolationLevel)
 }
 
-/** What a transaction leaves in the keys that it writes, if all its reads return what they should; else null. */
+/** Executes a transaction and returns its final writes, or null if a read's result does not match. */
 function run(transaction: Transaction, base: (key: string) => Value | undefined): Contents | null {
   const written = new Map<string, Value>()
   for (const step of transaction.steps) {
@@ -206,7 +208,7 @@ function isExecution(sequence: readonly Transaction[]): boolean {
   })
 }
 
-/** What each transaction leaves in the keys that it writes, whatever it reads, if they write one after the other. */
+/** Returns each transaction's final writes in a serial execution, ignoring its reads. */
 function versionsOf(sequence: readonly Transaction[]): ReadonlyMap<Transaction, Contents> {
   const store = new Map<string, Value>()
   return new Map(
@@ -218,7 +220,7 @@ function versionsOf(sequence: readonly Transaction[]): ReadonlyMap<Transaction, 
   )
 }
 
-/** A list that a transaction reads after it has appended to it begins the version that it leaves. */
+/** Returns whether every list that a transaction reads after appending to it is a prefix of its final version. */
 function readsItsVersions(transaction: Transaction, versions: ReadonlyMap<Transaction, Contents>): boolean {
   const { steps } = transaction
   return steps.every(({ f, key, value }, at) => {
@@ -233,7 +235,7 @@ function lastVersion(versions: ReadonlyMap<Transaction, Contents>, visible: read
   return visible.map((transaction) => versions.get(transaction)?.get(key)).findLast((value) => value !== undefined)
 }
 
-/** The order of the writers of each key. */
+/** Encodes the order of each key's writers as a string. */
 function writeOrders(all: readonly Transaction[], sequence: readonly Transaction[]): string {
   const keys = new Set(all.flatMap((transaction) => writesOf(transaction).steps.map(({ key }) => keyOf(key))))
   const writes = (transaction: Transaction, key: string): boolean => writesOf(transaction).steps.some((step) => keyOf(step.key) === key)
@@ -259,7 +261,7 @@ function listOf(value: Value | undefined): readonly Value[] {
   return isList(value) ? value : []
 }
 
-/** Every order of the items that keeps what is before what. */
+/** Returns every total order of the items that respects `before`. */
 function linearExtensions(items: readonly Transaction[], before: Before): Transaction[][] {
   if (items.length === 0) return [[]]
   return items

@@ -1,4 +1,4 @@
-/** The anomalies of a small history by their definitions in anomaly.ts: every simple cycle, under every order of the writes. */
+/** A brute-force reference for the anomalies of anomaly.ts, which enumerates every simple cycle under every version order. */
 import type { AnomalyName } from '../anomaly.ts'
 import type { Transaction } from '../table/transaction.ts'
 import { type Observations, observe } from './reference-observations.ts'
@@ -6,15 +6,15 @@ import { type Dependencies, dependencies, ordersOf, realTimeOrder, sessionOrder 
 import { has, type Relation, union } from './reference-relations.ts'
 
 export interface ReferenceAnomalies {
-  /** Those under every order of the writes that agrees with what was read. */
+  /** The anomalies present under every version order consistent with the reads. */
   readonly certain: ReadonlySet<AnomalyName>
-  /** Those under some order; the certain ones too. */
+  /** The anomalies present under at least one such order. */
   readonly possible: ReadonlySet<AnomalyName>
 }
 
 /**
- * Every class of cycle of which there is one, in its plain, -session and -realtime variant, also where another says more; and all
- * that are no cycles. Cyclic versions only of lists: without assumptions about the order of writes no registers show them.
+ * Finds every cycle class and variant that occurs, even if a stronger one does too, and every non-cycle anomaly. `cyclic-versions` is found
+ * only for lists, because registers need the `versions` assumption to exhibit it.
  */
 export function referenceAnomalies(transactions: readonly Transaction[]): ReferenceAnomalies {
   const observations = observe(transactions)
@@ -43,7 +43,7 @@ export function referenceAnomalies(transactions: readonly Transaction[]): Refere
 
 export type Kind = 'ww' | 'wr' | 'rw' | 'so' | 'rt'
 
-/** What the simple cycles are examples of: sequences of transactions, each once, beginning with the lowest; with every kind of each step. */
+/** Returns the classes of all simple cycles, trying every edge kind at each step. */
 export function namesOfCycles(relations: readonly (readonly [Kind, Relation])[]): Set<AnomalyName> {
   const names = new Set<AnomalyName>()
   const [first, ...others] = relations.map(([, r]) => r)
@@ -70,7 +70,7 @@ export function nameOfCycle(kinds: readonly Kind[]): AnomalyName {
   return kinds.includes('rt') ? `${name}-realtime` : kinds.includes('so') ? `${name}-session` : name
 }
 
-/** Those that are cycles of a certain form, with the keys of their dependencies. */
+/** Finds fractured reads, write skews and long forks, which depend on the keys of their edges. */
 function patternsOfReads({ externalReads, source }: Observations, { unseenBy }: Dependencies): AnomalyName[] {
   const reads = externalReads.flatMap((read) => {
     const writer = source(read)?.transaction
@@ -83,7 +83,7 @@ function patternsOfReads({ externalReads, source }: Observations, { unseenBy }: 
   )
   const isFractured = reads.some((a) => misses.some((b) => a.reader === b.reader && a.writer === b.writer && a.key !== b.key))
   const isSkewed = misses.some((a) => misses.some((b) => a.reader === b.writer && a.writer === b.reader && a.key !== b.key))
-  // One reader saw the first write and missed the second, another the other way round.
+  // Each reader observed the write that the other missed.
   const isForked = reads.some((a) =>
     reads.some(
       (b) =>

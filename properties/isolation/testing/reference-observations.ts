@@ -1,48 +1,47 @@
 /**
- * What the transactions of a small history wrote and saw, and what is wrong with it whatever the order of its writes. A register is
- * treated as a list of which a read shows only the last element: each value that was written is an element, and a read saw a
- * sequence of elements, the last of which is the version that it saw.
+ * The reference implementation of inference: extracts the reads and writes of a small history, and the anomalies that do not depend on the
+ * version order. A register read is treated as a list of at most one element.
  */
 import { isList, keyOf, type Value } from '../../../core/value.ts'
 import type { AnomalyName } from '../anomaly.ts'
 import type { Transaction } from '../table/transaction.ts'
 
-/** A step that wrote. */
+/** A write or append step. */
 export interface Write {
   readonly transaction: number
   readonly step: number
   readonly key: string
   readonly value: string
-  /** Its transaction writes the key no more. */
+  /** Whether this is its transaction's final write to the key. */
   readonly isLast: boolean
 }
 
-/** A step of a transaction that took effect, and that read something known. */
+/** A read step with a known result. */
 export interface Read {
   readonly transaction: number
   readonly step: number
   readonly key: string
-  /** What it saw; empty for what was there before the history. */
+  /** The values observed. Empty for the initial version. */
   readonly saw: readonly string[]
 }
 
 export interface Observations {
   readonly transactions: readonly Transaction[]
-  /** Committed, or with an unknown outcome and seen by a read of one that took effect. */
+  /** Returns whether a transaction committed, or is indeterminate and was read by one that took effect. */
   readonly happened: (transaction: number) => boolean
   readonly isListKey: (key: string) => boolean
-  /** Those of transactions that took effect, in the order of the transactions and their steps. */
+  /** The writes of the transactions that took effect, by transaction and then step. */
   readonly writes: readonly Write[]
-  /** Likewise. */
+  /** The reads of the transactions that took effect, in the same order. */
   readonly reads: readonly Read[]
   /**
-   * What reads saw of others: those before an own write of the key; also, where there is none, what stood before the own appends in
-   * the first read of a list after them, if it has them.
+   * The reads that precede their transaction's writes to the key. If a list key has none, the first read that ends with the transaction's
+   * own appends counts instead, with those appends removed.
    */
   readonly externalReads: readonly Read[]
-  /** The write whose version a read saw; `null` for what was there before the history; `undefined` where no such write took effect. */
+  /** Returns the write that a read observed, null for the initial version, or undefined if no such write took effect. */
   readonly source: (read: Read) => Write | null | undefined
-  /** What is wrong that is no cycle and needs no order of the writes. */
+  /** The non-cycle anomalies, which do not depend on the version order. */
   readonly anomalies: ReadonlySet<AnomalyName>
 }
 
@@ -62,7 +61,7 @@ export function observe(transactions: readonly Transaction[]): Observations {
   )
 
   const happenings = new Set([...transactions.keys()].filter((t) => transactions[t]?.status === 'committed'))
-  // A set also goes through what is added to it on the way.
+  // Set iteration also visits elements added during the loop.
   for (const reader of happenings)
     for (const { key, saw } of allReads.filter(({ transaction }) => transaction === reader))
       for (const writer of saw.flatMap((value) => writeOf(key, value)?.transaction ?? []))
@@ -138,7 +137,7 @@ export function observe(transactions: readonly Transaction[]): Observations {
   return { transactions, happened, isListKey, writes, reads, externalReads, source, anomalies }
 }
 
-/** The longest list that was read of a key, the first of several: where lists contradict each other, its order is believed. */
+/** Returns the first longest list read from a key. Its order is taken as the version order, even if other reads contradict it. */
 export function believed(reads: readonly Read[], key: string): readonly string[] {
   const lists = reads.filter((read) => read.key === key).map(({ saw }) => saw)
   return lists.find((list) => lists.every(({ length }) => length <= list.length)) ?? []

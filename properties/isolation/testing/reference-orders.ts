@@ -1,34 +1,34 @@
-/** Every order of the writes of a small history that agrees with what was read, and how the transactions then depend on each other. */
+/** Enumerates the version orders consistent with the reads of a small history, and computes the dependencies under each. */
 import { believed, type Observations, type Read, type Write } from './reference-observations.ts'
 import { type Relation, relation } from './reference-relations.ts'
 
-/** The writes of each key in an order ≪. Of registers only the last one of each transaction. */
+/** The version order (≪) of each key. For a register it includes only each transaction's final write. */
 export type Orders = ReadonlyMap<string, readonly Write[]>
 
 export interface Dependencies {
   readonly WR: Relation
   readonly WW: Relation
   readonly RW: Relation
-  /** The writes of the read's key that follow in ≪ what the read saw. */
+  /** Returns the writes that follow, in ≪, the version that a read observed. */
   readonly unseenBy: (read: Read) => readonly Write[]
 }
 
-/** Every choice of an order for each key. */
+/** Enumerates every combination of per-key version orders. */
 export function* ordersOf(observations: Observations): Generator<Orders> {
   const keys = [...new Set(observations.writes.map(({ key }) => key))]
   const choices = keys.map((key) => [...ordersOfKey(observations, key)])
   for (const choice of product(choices)) yield new Map(keys.map((key, i) => [key, choice[i] as readonly Write[]]))
 }
 
-/** Pairs of transactions that took effect, the first before the second in their session. */
+/** Returns session order over the transactions that took effect. */
 export function sessionOrder({ transactions, happened }: Observations): Relation {
   const process = (t: number): number | string | null => transactions[t]?.process ?? null
   return relation(transactions.length, (s, t) => s < t && happened(s) && happened(t) && process(s) !== null && process(s) === process(t))
 }
 
 /**
- * Pairs of transactions that took effect, the first of which ended before the second began. One with an unknown outcome may take
- * effect long after its client has given up: nothing comes after its end.
+ * Returns real-time order over the transactions that took effect. An indeterminate transaction precedes nothing, because it may take effect
+ * long after its client timed out.
  */
 export function realTimeOrder({ transactions, happened }: Observations): Relation {
   return relation(transactions.length, (s, t) => {
@@ -45,7 +45,7 @@ export function dependencies(observations: Observations, orders: Orders): Depend
     const order = orders.get(read.key) ?? []
     const saw = source(read)
     if (saw === undefined) return []
-    // Of registers an intermediate version has the place of its transaction's last one.
+    // An intermediate register version takes the position of its transaction's final write.
     const place = order.findIndex((write) => write === saw || (!observations.isListKey(read.key) && write.transaction === saw?.transaction))
     return order.slice(place + 1)
   }
@@ -69,9 +69,9 @@ export function dependencies(observations: Observations, orders: Orders): Depend
 }
 
 /**
- * Of a list: first the longest list that was read of it, then
- * what nobody has seen, in any order of its transactions. A transaction's unseen writes stay together, in program order: to put others
- * between them could only add dependencies. Of a register: the transactions that wrote it, in any order.
+ * Enumerates the version orders of one key. A list starts with its longest read, followed by the unobserved appends in any order of their
+ * transactions. Each transaction's unobserved appends stay together, since interleaving them could only add dependencies. A register's
+ * writers may come in any order.
  */
 export function* ordersOfKey(observations: Observations, key: string): Generator<Write[]> {
   const free = freeWrites(observations, key)

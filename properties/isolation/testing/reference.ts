@@ -1,6 +1,6 @@
 /**
- * The isolation levels by their definitions in level.ts, by trying every order of the writes of each key. For histories of up to six
- * transactions or so; it shares nothing with what it is there to check.
+ * A brute-force reference for the levels of level.ts, which tries every version order. It handles about six transactions, and shares no
+ * logic with the checker.
  */
 import type { AnomalyName } from '../anomaly.ts'
 import type { InferOptions } from '../inference/inference.ts'
@@ -18,8 +18,8 @@ export { referenceAnomalies } from './reference-anomalies.ts'
 export const referenceVariants: ReadonlyMap<IsolationLevel, LevelMeaning> = variants()
 
 /**
- * Which levels some order of the writes fulfils.
- * @param versions what is assumed of the order of the writes of registers
+ * Returns, for each level, whether some version order satisfies it.
+ * @param versions the assumption about registers, as in `InferOptions`
  */
 export function referenceLevels(
   transactions: readonly Transaction[],
@@ -50,7 +50,7 @@ export function referenceLevels(
   return Object.fromEntries([...referenceVariants.keys()].map((level) => [level, holding.has(level)])) as Record<IsolationLevel, boolean>
 }
 
-/** What is wrong whatever the order of the writes. */
+/** Returns whether the history is free of the non-cycle anomalies that the level forbids. */
 function isReadable(base: LevelBase, { anomalies }: Observations): boolean {
   const uncommitted: readonly AnomalyName[] = ['duplicate-elements', 'cyclic-versions']
   const committed: readonly AnomalyName[] = [
@@ -70,7 +70,7 @@ function isReadable(base: LevelBase, { anomalies }: Observations): boolean {
   return !(forbidden[base] ?? [...committed, 'internal']).some((name) => anomalies.has(name))
 }
 
-/** A transaction reads, after it has read from S, a version of a key that S's own write of the key follows. */
+/** Returns whether a transaction reads from S and later reads a version that precedes S's write of that key. */
 function hasStaleRead({ externalReads, source }: Observations, { unseenBy }: Dependencies): boolean {
   return externalReads.some((later) =>
     externalReads
@@ -83,7 +83,7 @@ function hasStaleRead({ externalReads, source }: Observations, { unseenBy }: Dep
 function variants(): ReadonlyMap<IsolationLevel, LevelMeaning> {
   const named = new Map<IsolationLevel, LevelMeaning>()
   for (const base of levelBases) {
-    // Causal consistency always has session order, and reads of one transaction are in no order with those of others.
+    // Causal consistency always includes session order. Item cut isolation has no variants.
     named.set(base, { base, order: base === 'causal' ? 'session' : 'none' })
     if (base === 'item-cut-isolation') continue
     if (base !== 'causal') named.set(`strong-session-${base}`, { base, order: 'session' })

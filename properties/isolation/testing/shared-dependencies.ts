@@ -1,6 +1,6 @@
 /**
- * The dependencies of a small history that every order of its writes has: what a cycle may rest on that is there for certain, whatever
- * the order. (An anomaly can also be certain by cases, one cycle in one order and another in the other; that is reference-anomalies.ts.)
+ * Computes the dependencies common to every version order of a small history, which are those that a reported cycle may use. An anomaly can
+ * also be certain through different cycles in different orders; reference-anomalies.ts covers that.
  */
 import type { InferOptions } from '../inference/inference.ts'
 import type { Transaction } from '../table/transaction.ts'
@@ -14,16 +14,16 @@ export interface SharedDependency {
   readonly from: number
   readonly to: number
   readonly kind: Kind
-  /** `null` of orders between transactions. */
+  /** null for session and real-time edges. */
   readonly key: string | null
-  /**
-   * No other one of the kind and key comes between: it is to the next write that is known to be one, not to a later one (Adya 1999,
-   * section 3.1: direct dependencies). Of so and rt all are.
-   */
+  /** Whether the edge leads to the next known write, not a later one (Adya 1999, section 3.1). Always true for wr, so and rt edges. */
   readonly isDirect: boolean
 }
 
-/** @param versions what is assumed of the order of the writes of registers */
+/**
+ * Returns the dependencies that hold under every version order.
+ * @param versions the assumption about registers, as in `InferOptions`
+ */
 export function sharedDependencies(transactions: readonly Transaction[], versions?: InferOptions['versions']): SharedDependency[] {
   const observations = observe(transactions)
   const assumed = versions && assumedOrders(observations, versions)
@@ -59,7 +59,7 @@ export function sharedDependencies(transactions: readonly Transaction[], version
   return found
 }
 
-/** As relations of each kind. */
+/** Groups the dependencies into one relation per kind. */
 export function relationsOfKinds(size: number, shared: readonly SharedDependency[]): [Kind, Relation][] {
   return (['ww', 'wr', 'rw', 'so', 'rt'] as const).map((kind) => [
     kind,

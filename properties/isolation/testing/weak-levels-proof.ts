@@ -1,4 +1,6 @@
-/** What a proof that a weak level does not hold has to be: true edges, orders that are forced, and a cycle that the level forbids. */
+/**
+ * Validates the proof of a weak level's violation: its edges must exist, its orders must be forced, and the level must forbid its cycle.
+ */
 import type { CycleStep } from '../anomaly.ts'
 import { rw, wr, ww } from '../edge.ts'
 import { type Facts, initialSlot } from '../facts.ts'
@@ -8,7 +10,7 @@ import { isDependency } from './is-dependency.ts'
 import type { DependencyBase } from './level-conditions.ts'
 import { orderOf, readsOf, slotsOfKey } from './literal-levels.ts'
 
-/** What is wrong with a proof; nothing, it is to be hoped. */
+/** Returns a description of each flaw in the proof, or an empty array if it is valid. */
 export function flawsOf(facts: Facts, base: DependencyBase, order: LevelOrder, decision: WeakDecision): string[] {
   if (decision.holds || decision.proof !== 'cycle') return ['no cycle']
   const { cycle, forced } = decision

@@ -1,4 +1,6 @@
-/** Saturation as Biswas and Enea (OOPSLA 2019) write it down: all orders that are forced, and a closure. For some dozen transactions. */
+/**
+ * Naive saturation as defined by Biswas and Enea (OOPSLA 2019): add every forced order, then test for cycles. For up to 30 transactions.
+ */
 import { rt, rw, so, wr, ww } from '../edge.ts'
 import { type Facts, initialSlot } from '../facts.ts'
 import type { LevelOrder } from '../level.ts'
@@ -13,7 +15,7 @@ export function bySaturation(facts: Facts, base: DependencyBase, order: LevelOrd
   const known = literalDependencies(facts, orderOf(base, order))
   const isRead = ({ reader, read }: FactsRead, t: number): boolean =>
     reads.some((other) => other.reader === reader && other.read < read && other.seen !== initialSlot && writer[other.seen] === t)
-  /** What makes the whole of a transaction visible to another. */
+  /** The edges that make one transaction directly visible to another. */
   const direct = relationOf(known, count, wr | so | rt)
   const visible: Relation = base === 'read-atomic' ? direct : base === 'causal' ? closure(direct) : relation(count, () => false)
   const isVisibleAt = (read: FactsRead, t: number): boolean =>

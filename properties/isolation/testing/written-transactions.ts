@@ -3,8 +3,8 @@ import type { Value } from '../../../core/value.ts'
 import type { Transaction, TransactionOperation, TransactionStatus } from '../table/transaction.ts'
 
 /**
- * Transactions as tests write them down, one a line: `s1 aborted 3-7: a x 1, r x [1 2], w y 3, r y nil, r y ?`. Before the colon, all
- * optional: the session, how it ended (committed by default), and its beginning and end (`3-`: nobody saw it end).
+ * Parses the tests' notation, with one transaction per line: `s1 aborted 3-7: a x 1, r x [1 2], w y 3, r y nil, r y ?`. The session, status
+ * (committed by default) and positions before the colon are all optional. `3-` has no end, and `?` is an unknown result.
  */
 export function written(text: string): Transaction[] {
   return text

@@ -1,7 +1,7 @@
 /**
- * Item cut isolation (Bailis et al., VLDB 2013): all external reads of a key by a transaction see the same version. Versions, not slots,
- * are compared: one that its writer overwrote itself is another than the one it left. What a transaction reads of a key after it has
- * written it is a matter of internal consistency.
+ * Checks item cut isolation (Bailis et al., VLDB 2013): all external reads of a key by a transaction return the same version. This compares
+ * versions, not slots, so an intermediate version differs from its writer's final one. Reads after the transaction's own write are not
+ * checked.
  */
 import type { Facts } from '../facts.ts'
 import { readListStep, readStep, type TransactionTable, unknownVersion } from '../table/transaction-table.ts'
@@ -10,7 +10,7 @@ import type { WeakDecision } from './decision.ts'
 export function decideCut({ table, happened }: Facts): WeakDecision {
   const { count, stepsFrom, kind, key: keyOf } = table
   const keys = table.keys.length
-  /** Of each key: the first step that read it, and the last that wrote it. Steps before those of the transaction at hand mean none. */
+  /** Per key: the first read and the latest write. Steps of earlier transactions count as absent. */
   const firstRead = new Int32Array(keys).fill(-1)
   const lastWrite = new Int32Array(keys).fill(-1)
   for (let transaction = 0; transaction < count; transaction++) {

@@ -1,7 +1,7 @@
-/** What is found out about a weak level: that it holds, or why it does not. */
+/** The result of checking a weak level. */
 import type { CycleStep } from '../anomaly.ts'
 
-/** The levels that are decided in polynomial time even where the order of the writes is not known. */
+/** The levels that can be checked in polynomial time even if the version order is unknown. */
 export const weakBases = [
   'read-uncommitted',
   'read-committed',
@@ -12,20 +12,17 @@ export const weakBases = [
 ] as const
 export type WeakBase = (typeof weakBases)[number]
 
-/**
- * An order of two writes that no read shows, but that the level forces: the reader read from the later one although the level made
- * the earlier one visible to it.
- */
+/** A write order that the level forces: the write of `before` was visible to a reader that observed the write of `after`. */
 export interface ForcedOrder {
-  /** The transactions that wrote the key, in the order that is forced. */
+  /** The two writers of `key`, in the forced order. */
   readonly before: number
   readonly after: number
   readonly key: number
   /** The transaction that read the key from `after`. */
   readonly reader: number
   /**
-   * How `before` became visible to the reader: a path of dependencies from `before`, the last one's edge leading to the reader.
-   * Of monotonic atomic view a read that the reader made earlier, of read atomic one edge, of causal any number.
+   * The dependency path that makes `before` visible, whose last step leads to the reader. It is an earlier read for monotonic atomic view,
+   * one edge for read atomic, and any number of edges for causal consistency.
    */
   readonly because: readonly CycleStep[]
 }
@@ -33,11 +30,11 @@ export interface ForcedOrder {
 export type WeakDecision =
   | { readonly holds: true }
   /**
-   * A cycle that the level forbids, each edge leading to the next one's transaction. Each ww edge that is not known is among `forced`,
-   * with the same transactions and key. A last edge that is an rw edge leads to what the path before it makes visible.
+   * A cycle that the level forbids. Each ww edge that is not in the facts has a matching entry in `forced`. If the last edge is rw, the
+   * path before it shows that the missed write was visible.
    */
   | { readonly holds: false; readonly proof: 'cycle'; readonly cycle: readonly CycleStep[]; readonly forced: readonly ForcedOrder[] }
-  /** Of cut isolation: two steps (of the table) of a transaction that read different versions of a key. */
+  /** For item cut isolation: two steps of one transaction that read different versions of a key. */
   | {
       readonly holds: false
       readonly proof: 'reads'

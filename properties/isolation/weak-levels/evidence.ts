@@ -1,4 +1,4 @@
-/** Why a weak level does not hold: a short cycle, and why each order of writes in it is forced. */
+/** Builds the proof that a weak level is violated: a short cycle, with a justification for each forced order in it. */
 import type { Budget } from '../../../core/budget.ts'
 import { invariant } from '../../../core/invariant.ts'
 import type { CycleStep } from '../anomaly.ts'
@@ -11,21 +11,24 @@ import type { ForcedOrder, WeakBase, WeakDecision } from './decision.ts'
 import { ForcedOrders, type Missed, readerOf } from './forced-orders.ts'
 import { type PathStep, VisibilityPaths, type Within } from './paths.ts'
 
-/** After how many looks at transactions no shorter cycle is looked for. */
+/** The number of node visits after which the search for a shorter cycle stops. */
 const patience = 4_000_000
 
-/** What a level is about, and the facts that it is judged on. */
+/** The inputs of one weak-level check. */
 export interface Judged {
   readonly facts: Facts
   readonly written: WrittenSlots
   readonly base: WeakBase
-  /** A mask of edge kinds: those that the level forbids cycles of. */
+  /** A mask of the edge kinds that must be acyclic. */
   readonly kinds: number
-  /** Where it is used up, the evidence is longer than it could be. */
+  /** If the budget runs out, the cycle may be longer than necessary. */
   readonly budget: Budget
 }
 
-/** @param graph with a cycle; its first nodes are the transactions, and it reaches what the kinds and the forced orders reach */
+/**
+ * Builds the proof for a cyclic graph.
+ * @param graph has the transactions as its first nodes, and the same reachability as the edges in `kinds` plus the forced orders
+ */
 export function evidenceOfCycle(judged: Judged, graph: BareCsr, orders: ForcedOrders): WeakDecision {
   const { facts, written, kinds, budget } = judged
   const paths = new VisibilityPaths(facts, written, kinds, orders)
@@ -42,7 +45,7 @@ export function evidenceOfCycle(judged: Judged, graph: BareCsr, orders: ForcedOr
   return { holds: false, proof: 'cycle', cycle: shortest.map(plainStep), forced }
 }
 
-/** A write was visible to a reader, which all the same has not seen it. */
+/** Builds the proof that a reader missed a visible write: the visibility path, closed by an rw edge. */
 export function evidenceOfMissed(judged: Judged, { by, reader, key, read }: Missed): WeakDecision {
   const cycle = [...visibility(judged, causesOf(judged), by, reader, read), { transaction: reader, kind: rw, key } as const]
   return { holds: false, proof: 'cycle', cycle, forced: [] }
@@ -55,7 +58,7 @@ function forcedOrder(judged: Judged, causes: VisibilityPaths, { transaction: bef
   return { before, after, key, reader, because: visibility(judged, causes, before, reader, forcedBy) }
 }
 
-/** How a transaction is visible to a reader at one of its reads. */
+/** Returns the path that makes a transaction visible to a reader at one of its reads. */
 function visibility(
   { facts, base }: Judged,
   causes: VisibilityPaths,
@@ -69,7 +72,7 @@ function visibility(
   return path.map(plainStep)
 }
 
-/** A key that a reader read from a transaction before another read. */
+/** Returns a key that `reader` read from `transaction` before the given read. */
 function keyReadFrom({ writer, readsFrom, readSlot, readKey }: Facts, transaction: number, reader: number, read: number): number {
   for (let earlier = readsFrom[reader] as number; earlier < read; earlier++) {
     const slot = readSlot[earlier] as number
@@ -78,7 +81,7 @@ function keyReadFrom({ writer, readsFrom, readSlot, readKey }: Facts, transactio
   throw new Error('internal error: monotonic atomic view forces orders only by earlier reads')
 }
 
-/** Paths of what makes writes visible: reads, and the order that the level adds. */
+/** Returns a path finder over the edges that confer visibility: wr and the level's client order. */
 function causesOf({ facts, written, kinds }: Judged): VisibilityPaths {
   return new VisibilityPaths(facts, written, kinds & ~ww, new ForcedOrders(facts))
 }
@@ -87,7 +90,7 @@ function plainStep({ transaction, kind, key }: PathStep): CycleStep {
   return { transaction, kind, key }
 }
 
-/** The strong component with the fewest nodes of those that have a cycle, and its transactions. */
+/** Returns the smallest cyclic component and its transactions. */
 function smallestComponent(graph: BareCsr, transactions: number): { readonly within: Within; readonly members: Int32Array } {
   const components = strongComponents(graph)
   const number = components.smallestCyclic()

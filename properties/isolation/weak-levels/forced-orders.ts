@@ -1,25 +1,28 @@
-/** The orders of writes that a level forces: those that were known already need nothing, those that cannot be are violations. */
+/**
+ * Collects the write orders that saturation forces. An order that is already known is dropped, and one that contradicts the known order is
+ * recorded as a violation.
+ */
 import { firstWhere } from '../../../core/bisect.ts'
 import { Budget } from '../../../core/budget.ts'
 import { extended } from '../../../core/growing-array.ts'
 import { type Facts, initialSlot } from '../facts.ts'
 import type { BareEdgeList } from '../graph/edge-list.ts'
 
-/** A transaction made visible to a reader what the reader missed: the reader's anti-dependency leads back to it. */
+/** A violation: transaction `by` is visible to a reader that observed an older version of `key`. */
 export interface Missed {
   readonly by: number
   readonly reader: number
   readonly key: number
-  /** The read that missed it; -1 where an extra edge shows it. */
+  /** The stale read, or -1 if an edge in `Facts.extra` is the evidence. */
   readonly read: number
 }
 
 export class ForcedOrders {
-  /** One violation, as soon as there is one. */
+  /** The first violation found, or null. */
   missed: Missed | null = null
-  /** How many orders are forced that were not known. */
+  /** The number of forced orders stored. */
   length = 0
-  /** Of each: the slot that comes first, and the read (of what comes after it) that forces it. */
+  /** Per forced order: the earlier slot, and the read that observed the later one. */
   before: Int32Array
   read: Int32Array
   readonly #facts: Facts
@@ -32,17 +35,17 @@ export class ForcedOrders {
     this.read = new Int32Array(64)
   }
 
-  /** A slot was visible at a read of another version of the same key: it comes before what the read saw. */
+  /** Records that `slot` was visible to a read of another version of its key, and so must precede that version. */
   add(slot: number, read: number): void {
     const { readSlot, place, writer } = this.#facts
     const seen = readSlot[read] as number
-    // Slots with a place are in order of it, and before all without.
+    // Ordered slots are sorted by position and precede unordered ones, so the lower index determines whether the order is known.
     const first = slot < seen ? slot : seen
     if (seen === initialSlot || (first === seen && (place[first] as number) >= 0)) this.#miss(writer[slot] as number, read)
     else if ((place[first] as number) < 0) this.#push(slot, read)
   }
 
-  /** A transaction was visible to one that, by an extra edge, has not seen its write. */
+  /** Records a violation in which an rw edge in `Facts.extra` shows that the reader missed a visible write. */
   addMissed(by: number, reader: number, key: number): void {
     this.missed ??= { by, reader, key, read: -1 }
   }
@@ -70,7 +73,7 @@ export class ForcedOrders {
   }
 }
 
-/** The transaction of a read. */
+/** Returns the transaction that contains a read. */
 export function readerOf({ table, readsFrom }: Facts, read: number): number {
   return firstWhere(0, table.count, (transaction) => (readsFrom[transaction + 1] as number) > read)
 }

@@ -1,7 +1,6 @@
 /**
- * Shortest paths along dependencies. What is before what in ≪, in a session and in time follows from places, so these edges are not
- * listed, yet a path is as short as the whole relations make it: of a sequence whose members come before all later ones, a search looks
- * at each member once.
+ * Finds shortest dependency paths by breadth-first search. Version order, session order and real-time order are used in their transitive
+ * form without being materialized. The successors in each are a suffix of a sorted sequence, and a search scans each element once.
  */
 import { firstWhere } from '../../../core/bisect.ts'
 import type { CycleStep } from '../anomaly.ts'
@@ -15,30 +14,30 @@ import type { WrittenSlots } from '../written-slots.ts'
 import type { ForcedOrders } from './forced-orders.ts'
 
 export interface PathStep extends CycleStep {
-  /** Of a ww edge that is forced: the read that forces it; -1 else. */
+  /** For a forced ww edge, the read that forces it; otherwise -1. */
   readonly forcedBy: number
 }
 
-/** Which transactions a path may go through: those of a component. */
+/** Restricts a path to the nodes whose `component` entry equals `number`. */
 export interface Within {
   readonly component: Int32Array
   readonly number: number
 }
 
 export class VisibilityPaths {
-  /** How often searches have looked at a transaction. */
+  /** The total number of node visits by all searches. */
   looks = 0
   readonly #facts: Facts
   readonly #written: WrittenSlots
   readonly #kinds: number
-  /** The edges that are listed: reads, extra edges, forced orders. */
+  /** The explicit edges: wr edges, `Facts.extra` and forced orders. */
   readonly #edges: Csr
   readonly #sessions: Groups
-  /** Of each transaction: where it is among the members of the sessions. */
+  /** Per transaction: its index in `#sessions.members`. */
   readonly #member: Int32Array
-  /** All that happened, in order of where they began; none where real time does not count. */
+  /** The transactions that took effect, sorted by start. Empty if real-time order is excluded. */
   readonly #begun: Int32Array
-  /** The number of the search that last reached a transaction, from where, and by which edge. */
+  /** Per transaction: the last search that reached it, with the parent and the edge used. */
   readonly #reached: Int32Array
   readonly #parent: Int32Array
   readonly #kind: Uint8Array
@@ -48,10 +47,10 @@ export class VisibilityPaths {
   #search = 0
   #target = -1
   #within: Within | null = null
-  /** Of each sequence: from where on its members have been looked at. */
+  /** Per sequence: the start of the suffix already scanned in this search. */
   readonly #seen = new Map<number, number>()
 
-  /** @param kinds a mask of `ww`, `wr`, `so` and `rt`: what paths are made of */
+  /** @param kinds a mask of the edge kinds to follow: `ww`, `wr`, `so` and `rt` */
   constructor(facts: Facts, written: WrittenSlots, kinds: number, orders: ForcedOrders) {
     const { count, began } = facts.table
     this.#facts = facts
@@ -69,7 +68,7 @@ export class VisibilityPaths {
     this.#queue = new Int32Array(count)
   }
 
-  /** A shortest path, of at least one edge, or null. */
+  /** Returns a shortest non-empty path, or null. */
   shortest(source: number, target: number, within: Within | null = null): readonly PathStep[] | null {
     this.#search++
     this.#found = 0
@@ -81,7 +80,7 @@ export class VisibilityPaths {
     return null
   }
 
-  /** Whether it reached the target. */
+  /** Visits the successors of `t`. Returns true on reaching the target. */
   #expand(t: number): boolean {
     const { table, slotsFrom, writer, place } = this.#facts
     const { from: slotsOf, slot: slots, keyOf } = this.#written
@@ -108,7 +107,7 @@ export class VisibilityPaths {
     return false
   }
 
-  /** All members of a sequence from one on come after a transaction. */
+  /** Visits the unscanned members of a sequence from `start` onwards, as successors of `t`. Returns true on reaching the target. */
   #later(t: number, sequence: number, members: Int32Array, start: number, end: number, kind: number, key: number): boolean {
     const until = this.#seen.get(sequence) ?? end
     for (let i = start; i < until; i++) if (this.#reach(members[i] as number, t, kind, key)) return true
@@ -145,7 +144,7 @@ export class VisibilityPaths {
   }
 }
 
-/** The kind that a forced order has here; its key is the read that forces it. */
+/** A private edge kind for forced orders. The edge's key holds the forcing read. */
 const forced = 32
 
 function listedEdges(facts: Facts, kinds: number, orders: ForcedOrders): Csr {

@@ -1,7 +1,7 @@
 /**
- * What read atomic forces: all of what a transaction that is directly visible wrote is seen, or what comes after it. Directly visible
- * are those that are read from (Møldrup and Pavlogiannis, AWDIT, PLDI 2025, algorithm 2: O(n^1.5) for n reads and writes), and those
- * before in the order of the variant.
+ * Saturation for read atomic: a reader must observe each write of a directly visible transaction, or a later version. A transaction is
+ * directly visible if the reader reads from it (Møldrup and Pavlogiannis, AWDIT, PLDI 2025, algorithm 2: O(n^1.5) for n operations) or if
+ * it precedes the reader in the variant's order.
  */
 import type { Budget } from '../../../core/budget.ts'
 import { rt, rw, so, wr } from '../edge.ts'
@@ -11,7 +11,10 @@ import { slotOf, type WrittenSlots } from '../written-slots.ts'
 import type { ForcedOrders } from './forced-orders.ts'
 import { saturateTimes } from './saturate-times.ts'
 
-/** @param kinds a mask of `so` and `rt`: the order of the variant */
+/**
+ * Adds the orders that read atomic forces.
+ * @param kinds the variant's order, as a mask of `so` and `rt`
+ */
 export function saturateAtomic(facts: Facts, written: WrittenSlots, kinds: number, orders: ForcedOrders, budget: Budget): void {
   forceByReads(facts, written, orders, budget)
   if (kinds & so) forceBySessions(facts, written, orders)
@@ -21,7 +24,7 @@ export function saturateAtomic(facts: Facts, written: WrittenSlots, kinds: numbe
 
 function forceByReads(facts: Facts, written: WrittenSlots, orders: ForcedOrders, budget: Budget): void {
   const { table, writer, slotsFrom, readsFrom, readSlot, readKey } = facts
-  /** Of each key: the first read of it. Reads before those of the transaction at hand mean none. */
+  /** Per key: its first read. Reads of earlier transactions count as absent. */
   const firstOf = new Int32Array(slotsFrom.length - 1).fill(-1)
   const lastReader = new Int32Array(table.count).fill(-1)
   for (let t = 0; t < table.count && orders.missed === null; t++) {
@@ -32,7 +35,7 @@ function forceByReads(facts: Facts, written: WrittenSlots, orders: ForcedOrders,
       const first = firstOf[key] as number
       if (first < begin) firstOf[key] = read
       else if (readSlot[first] !== readSlot[read]) {
-        // Two versions, which must come each before the other: enough to be a violation, so the others need not be looked at.
+        // Two versions of one key must each precede the other. That is already a violation, so only the first read matters below.
         if (readSlot[first] !== initialSlot) orders.add(readSlot[first] as number, read)
         if (readSlot[read] !== initialSlot) orders.add(readSlot[read] as number, first)
       }
@@ -58,7 +61,7 @@ function forceByReads(facts: Facts, written: WrittenSlots, orders: ForcedOrders,
   }
 }
 
-/** One is visible to another: whatever the other reads of what it wrote. */
+/** Adds the orders that follow from `visible` being visible to `reader`. */
 function forceOn(
   { readsFrom, readSlot, readKey }: Facts,
   written: WrittenSlots,
@@ -73,12 +76,12 @@ function forceOn(
   }
 }
 
-/** The last in the session to write a key is enough: those before it come before it by session order. */
+/** Adds the orders forced by session order. The session's last writer of a key suffices, since the earlier ones precede it. */
 function forceBySessions(facts: Facts, written: WrittenSlots, orders: ForcedOrders): void {
   const { slotsFrom, readsFrom, readSlot, readKey } = facts
   const { from, members } = sessionsOf(facts)
   const lastSlot = new Int32Array(slotsFrom.length - 1)
-  /** Of each key: the session that last wrote it, of those gone through. */
+  /** Per key: the session that `lastSlot` belongs to. */
   const sessionOf = new Int32Array(slotsFrom.length - 1).fill(-1)
   for (let session = 0; session + 1 < from.length; session++) {
     for (let member = from[session] as number; member < (from[session + 1] as number); member++) {
@@ -106,7 +109,7 @@ function forceByExtra(facts: Facts, written: WrittenSlots, kinds: number, orders
   }
 }
 
-/** Whether a transaction is directly visible to another, but for extra edges. */
+/** Returns whether a transaction is directly visible to a reader, ignoring `Facts.extra`. */
 function isVisible(facts: Facts, kinds: number, transaction: number, reader: number): boolean {
   const { writer, readsFrom, readSlot } = facts
   if (transaction === reader) return false

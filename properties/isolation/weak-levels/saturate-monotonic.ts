@@ -1,7 +1,7 @@
 /**
- * What monotonic atomic view forces: once a transaction has read from S, what it then reads of a key that S wrote is S's or comes after
- * it. The smaller of what S wrote and what is read later is gone through (Møldrup and Pavlogiannis, AWDIT, PLDI 2025, algorithm 1),
- * which costs O(n^1.5) for n reads and writes.
+ * Saturation for monotonic atomic view: after a transaction reads from S, its reads of any key that S wrote must observe S's version or a
+ * later one. Iterating over the smaller of S's writes and the remaining reads gives O(n^1.5) for n operations (Møldrup and Pavlogiannis,
+ * AWDIT, PLDI 2025, algorithm 1).
  */
 import type { Budget } from '../../../core/budget.ts'
 import type { Facts } from '../facts.ts'
@@ -11,9 +11,9 @@ import type { ForcedOrders } from './forced-orders.ts'
 export function saturateMonotonic(facts: Facts, written: WrittenSlots, orders: ForcedOrders, budget: Budget): void {
   const { table, writer, slotsFrom, readsFrom, readSlot, readKey } = facts
   const keys = slotsFrom.length - 1
-  /** Of each writer: the first read from it. Reads before those of the transaction at hand mean none, here and below. */
+  /** Per writer: the first read from it. Here and below, reads of earlier transactions count as absent. */
   const firstFrom = new Int32Array(table.count).fill(-1)
-  /** Of each key: the next read of it, and the next that sees another slot than that one. */
+  /** Per key: its next read, and the next read that observes a different slot than that one. */
   const next = new Int32Array(keys).fill(-1)
   const other = new Int32Array(keys).fill(-1)
 
@@ -37,7 +37,7 @@ export function saturateMonotonic(facts: Facts, written: WrittenSlots, orders: F
             const visible = written.slot[i] as number
             const key = written.keyOf[visible] as number
             const soonest = next[key] as number
-            // Of more than two versions that are read each makes the next one come after it.
+            // The next different version suffices: it forces an order with the one after it in turn.
             const later = soonest >= begin && readSlot[soonest] === visible ? (other[key] as number) : soonest
             if (later >= begin) orders.add(visible, later)
           }

@@ -1,6 +1,5 @@
 /**
- * What read atomic forces in real time: each read of a key sees the last of the writes that ended before its transaction began, or one
- * that comes after it.
+ * Saturation for real-time read atomic: a read must observe every write to its key that ended before the reader began, or a later version.
  */
 import { firstWhere } from '../../../core/bisect.ts'
 import type { Budget } from '../../../core/budget.ts'
@@ -10,15 +9,14 @@ import type { WrittenSlots } from '../written-slots.ts'
 import { type ForcedOrders, readerOf } from './forced-orders.ts'
 
 /**
- * Of all readers of a slot the one that began last is enough, since whatever ended before the others began ended before that one did;
- * and of the writers that ended before that those which did not end before another of them began, since those come before that other.
- * There are no more of them than are open at one moment.
+ * Adds the orders forced by real time. For each version, only the reader that began last matters, since it sees every writer that the
+ * others do. Among those writers, only the ones maximal in real-time order matter, and their number is bounded by the concurrency.
  */
 export function saturateTimes(facts: Facts, written: WrittenSlots, orders: ForcedOrders, budget: Budget): void {
   const { table, slots, slotsFrom, writer, readsFrom, readSlot, readKey } = facts
   const { began, ended } = table
   const keys = slotsFrom.length - 1
-  /** The slots of each key whose writers ended, in order of that; and which of their writers so far began last. */
+  /** Each key's slots sorted by their writers' ends, and for each prefix the writer that began last. */
   const byEnd = new Int32Array(slots)
   const lastBegun = new Int32Array(slots)
   const next = slotsFrom.slice(0, keys)
@@ -34,7 +32,7 @@ export function saturateTimes(facts: Facts, written: WrittenSlots, orders: Force
     }
   }
 
-  /** Of each slot, and after them of each key whose initial version is read: the read whose transaction began last. */
+  /** Per version (slots, then initial versions): the read whose transaction began last. */
   const lastRead = new Int32Array(slots + keys).fill(-1)
   for (const t of byPosition(facts, began)) {
     for (let read = readsFrom[t] as number; read < (readsFrom[t + 1] as number); read++) {

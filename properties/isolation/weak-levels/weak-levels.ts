@@ -1,13 +1,13 @@
 /**
- * The levels that can be decided in polynomial time although the order of the writes is not known: saturation (Biswas and Enea, OOPSLA
- * 2019; Møldrup and Pavlogiannis, AWDIT, PLDI 2025). Where a level makes a write visible to a read that saw another write of the key, it
- * forces the order of the two. The level holds if its dependencies with the forced orders have no cycle:
+ * Checks the weak levels in polynomial time by saturation (Biswas and Enea, OOPSLA 2019; Møldrup and Pavlogiannis, AWDIT, PLDI 2025). If a
+ * level makes one write visible to a read that observed another write of the key, the first must precede the second. The level holds
+ * exactly if its dependencies plus these forced orders are acyclic:
  *
- * - Any ≪ that fulfils the level contains what is known and what is forced, and may not make a cycle; so there is none.
- * - Conversely take any total order of the transactions that extends the graph, and order the writes of each key by it. Then WW makes no
- *   cycle either, and whatever of a key is visible to a reader comes before what it read, or is that; so no RW leads back to it.
+ * - Any version order that satisfies the level contains the known and the forced orders, and creates no cycle.
+ * - Conversely, order each key's writes by a topological order of the graph. WW then adds no cycle. Every write visible to a read precedes
+ *   or equals the version observed, so no RW edge leads back to it.
  *
- * What holds beyond relations (no aborted or intermediate reads, no internal inconsistency) is not decided here.
+ * The caller must check the non-cycle anomalies: aborted reads, intermediate reads and internal inconsistency.
  */
 import { Budget } from '../../../core/budget.ts'
 import { rt, so, wr, ww } from '../edge.ts'
@@ -29,11 +29,11 @@ import { saturateMonotonic } from './saturate-monotonic.ts'
 export type { ForcedOrder, WeakBase, WeakDecision }
 export { weakBases }
 
-/** Of the graph of a level, for each transaction, slot and read. */
+/** The estimated memory of a level's graph per transaction, slot and read. */
 const bytesEach = 32
 
 /**
- * Whether some order of the writes, which agrees with what was read, fulfils the condition of a level on dependencies (level.ts).
+ * Decides whether some version order consistent with the reads satisfies the level's condition on dependencies (level.ts).
  * @throws LimitReached
  */
 export function decideWeak(facts: Facts, base: WeakBase, order: LevelOrder, budget: Budget = new Budget()): WeakDecision {
@@ -57,7 +57,7 @@ export function decideWeak(facts: Facts, base: WeakBase, order: LevelOrder, budg
   return topologicalOrder(graph) !== null ? { holds: true } : evidenceOfCycle(judged, graph, orders)
 }
 
-/** Forces the orders of causal consistency; the violation where already the causes make a cycle. */
+/** Adds the orders that causal consistency forces. Returns a violation if happens-before is itself cyclic, and null otherwise. */
 function saturateByCauses(judged: Judged, orders: ForcedOrders): WeakDecision | null {
   const { facts, written } = judged
   const kinds = judged.kinds & ~ww

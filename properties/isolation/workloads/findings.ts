@@ -1,16 +1,16 @@
-/** What is found while a workload is judged: everything is counted, and some of it told. */
+/** Collects the findings of a workload check. All are counted, and the first few of each name are described. */
 import type { LevelBase } from '../level.ts'
 import type { WorkloadDecision, WorkloadFinding } from './workload.ts'
 
 export interface Evidence {
   readonly sentence: string
-  /** In any order; `Infinity` for an end that nobody saw, and -1 for what was before the history. */
+  /** The relevant event indices, in any order. `Infinity` (no completion) and -1 (the initial state) are dropped. */
   readonly events: readonly number[]
 }
 
 const toldMax = 10
 
-/** Why nothing can be told of a history in which no operation completed. */
+/** The reason for an `unknown` verdict if no operation completed. */
 export const nothingCompleted = 'nothing was checked: no operation completed'
 
 export class WorkloadFindings {
@@ -26,7 +26,7 @@ export class WorkloadFindings {
     if (times > 0) this.counts.set(name, (this.counts.get(name) ?? 0) + times)
   }
 
-  /** Tells of one without counting it; the evidence is put together only if it is among the first of its name. */
+  /** Describes a finding without counting it. `evidence` is called only for the first few of each name. */
   tell(name: string, violates: readonly LevelBase[], evidence: () => Evidence): void {
     const told = this.#toldOf.get(name) ?? 0
     if (told === toldMax) return
@@ -41,7 +41,10 @@ export class WorkloadFindings {
     this.tell(name, violates, evidence)
   }
 
-  /** @param unknown why nothing could be told, if nothing was found; `null` where it could */
+  /**
+   * Builds the result: `violated` if anything was reported, otherwise `holds` or `unknown`.
+   * @param unknown the reason why the check was inconclusive, or null if it was conclusive
+   */
   decision(operations: number, note: string, unknown: string | null): WorkloadDecision {
     const shared = { findings: this.#told, counts: this.counts, operations }
     if (this.any) return { verdict: 'violated', ...shared, note }

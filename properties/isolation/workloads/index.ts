@@ -1,4 +1,4 @@
-/** Workloads whose transactions are judged by an invariant of what they read, by name. */
+/** The workloads that are checked by an application invariant, as opposed to dependency analysis. */
 import type { OptionNames } from '../../../core/history-options.ts'
 import type { Value } from '../../../core/value.ts'
 import type { HistoryEvent } from '../../history.ts'
@@ -13,7 +13,7 @@ export type { WorkloadDecision, WorkloadFinding } from './workload.ts'
 export type { BankOptions, CounterOptions, SetOptions }
 export { judgeBank, judgeCounter, judgeKafka, judgeLongFork, judgeSet }
 
-/** What can be said of each. */
+/** The options of each workload. */
 export interface WorkloadOptions {
   readonly bank: BankOptions
   readonly counter: CounterOptions
@@ -32,6 +32,7 @@ export const workloadOptionNames: { readonly [Name in WorkloadName]: OptionNames
   kafka: {},
 }
 
+/** The workload checkers, by name. */
 export const workloads: {
   readonly [Name in WorkloadName]: (history: Iterable<HistoryEvent<Value>>, options?: WorkloadOptions[Name]) => WorkloadDecision
 } = {

@@ -1,9 +1,9 @@
-/** Integers of any size: numbers where these are exact, bigints beyond, so that equal ones are identical. */
+/** Arbitrary-precision integers in canonical form: a number in the safe range and a bigint beyond it, so that `===` tests equality. */
 import type { Value } from '../../../core/value.ts'
 
 export type Integer = number | bigint
 
-/** @returns `null` for what is no integer */
+/** Returns a value as a canonical integer, or null if it is not an integer. */
 export function integerOf(value: Value | undefined): Integer | null {
   if (typeof value === 'bigint') return narrowed(value)
   if (typeof value !== 'number' || !Number.isInteger(value)) return null

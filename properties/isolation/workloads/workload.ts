@@ -1,32 +1,31 @@
-/** Workloads whose transactions are judged by an invariant of what they read, and what is found of them. */
+/** The result types of the workload checkers. */
 import type { LevelBase } from '../level.ts'
 
 export interface WorkloadFinding {
-  /** Such as `wrong-total` or `lost-element`, or the name of an anomaly, such as `long-fork`. */
+  /** For example, `wrong-total`, `lost-element` or `long-fork`. */
   readonly name: string
-  /** What is wrong, with the events that show it. */
+  /** A description of the error, which cites the relevant events. */
   readonly sentence: string
-  /** Indexes of these events, rising. */
+  /** The indices of those events, in ascending order. */
   readonly events: readonly number[]
-  /** The weakest levels that this rules out; empty where it proves only an error of the application, or one of real time. */
+  /** The weakest levels that the finding violates. Empty for an application error or a violation of real-time order only. */
   readonly violates: readonly LevelBase[]
 }
 
 export interface WorkloadDecision {
   /**
-   * `unknown` where reads could not be compared: of a bank, only one, or of a long fork, keys that are written twice; and of a set that
-   * nobody read, since it is the reads that show what became of its elements. Any other of which nothing was read shows nothing wrong, and
-   * holds, unless no operation completed.
+   * `unknown` if no operation completed or the reads are inconclusive: for example, a bank with one read and no known total, a long-fork
+   * key written twice, or a set that was never read. An unread bank, counter or long-fork workload holds, with `isUnread` set.
    */
   readonly verdict: 'holds' | 'violated' | 'unknown'
-  /** Whether it holds only since nothing was read, which is not enough for a test. */
+  /** Set if the verdict holds vacuously because nothing was read. A test should not accept that. */
   readonly isUnread?: true
-  /** At most ten of each name. */
+  /** At most ten findings of each name. */
   readonly findings: readonly WorkloadFinding[]
-  /** By name how often it was found; also what is counted but violates nothing, such as elements that were stale for a while. */
+  /** The total count by name, including observations that are not violations, such as temporarily stale elements. */
   readonly counts: ReadonlyMap<string, number>
-  /** How many operations; those that did not happen are not among them. */
+  /** The number of operations that did not fail. */
   readonly operations: number
-  /** What was compared, in one sentence; where the verdict is `unknown`, why. */
+  /** A one-sentence summary of the check, or the reason for an `unknown` verdict. */
   readonly note: string
 }

@@ -1,10 +1,10 @@
-/** What the judges of workloads find, by trying everything: each read for itself, each sum, each element with each read, each order. */
+/** Brute-force references for the workload checkers. */
 import { isRecord, type Value } from '../../../../core/value.ts'
 import type { HistoryEvent } from '../../../history.ts'
 import { permutations } from '../../testing/reference-orders.ts'
 import { type Span, spans } from './events.ts'
 
-/** How many reads have which error, each looked at for itself. */
+/** Counts the bank errors by name, checking each read separately. */
 export function bankErrors(history: readonly HistoryEvent<Value>[]): Record<string, number> {
   const all = spans(history)
   const reads = all
@@ -41,7 +41,7 @@ export function bankErrors(history: readonly HistoryEvent<Value>[]): Record<stri
   return counts
 }
 
-/** Of each read whether it returned anything between the least and the greatest sum of adds: all that are certain, and any others. */
+/** Counts the reads outside the range of subset sums of the adds. `nowhere` counts those outside the range of all adds in the history. */
 export function counterErrors(history: readonly HistoryEvent<Value>[]): { tooLow: number; tooHigh: number; nowhere: number } {
   const all = spans(history)
   const adds = all.filter(({ f, completion }) => f !== 'read' && completion !== 'fail')
@@ -61,7 +61,7 @@ export function counterErrors(history: readonly HistoryEvent<Value>[]): { tooLow
   return counts
 }
 
-/** What becomes of each element, in the words of Jepsen's set-full, pair by pair. */
+/** Counts the outcomes of the elements, as in Jepsen's set-full, by comparing each element with each read. */
 export function setOutcomes(history: readonly HistoryEvent<Value>[]): Record<string, number> {
   const all = spans(history)
   const reads = all.filter(({ f, completion, output }) => f === 'read' && completion === 'ok' && output !== null)
@@ -101,14 +101,14 @@ export function setOutcomes(history: readonly HistoryEvent<Value>[]): Record<str
   return counts
 }
 
-/** Whether in some order of the writes each view is of the first few. */
+/** Returns whether some order of the writes makes every view a prefix. */
 export function isExplainedBySomeOrder(all: readonly (readonly boolean[])[], keys: number): boolean {
   return [...permutations(Array.from({ length: keys }, (_, key) => key))].some((order) =>
     all.every((view) => order.every((key, i) => i === 0 || !view[key] || view[order[i - 1] as number])),
   )
 }
 
-/** What is wrong with one log `k`, message by message and pair by pair; each message is sent with an offset, or fails. */
+/** Counts the anomalies of a single log `k`. Every send must either return an offset or fail. */
 export function kafkaErrors(history: readonly HistoryEvent<Value>[]): Record<string, number> {
   const counts: Record<string, number> = {}
   const count = (name: string): void => {

@@ -1,9 +1,9 @@
-/** Histories for the tests of workloads: written down event by event, or random, of any results at all. */
+/** Hand-written and random histories for the workload tests. */
 import fc from 'fast-check'
 import type { Value } from '../../../../core/value.ts'
 import type { Completion, HistoryEvent } from '../../../history.ts'
 
-/** `[process, type, f, value]`, and the key where there are several objects. */
+/** An event as `[process, type, f, value]`, followed by its key if there are several objects. */
 export type Line = readonly [process: number, type: HistoryEvent['type'], f: string, value: Value, key?: Value]
 
 export function events(...lines: readonly Line[]): HistoryEvent<Value>[] {
@@ -14,7 +14,7 @@ export function eventsOf(lines: readonly Line[]): HistoryEvent<Value>[] {
   return lines.map(([process, type, f, value, key], index) => ({ index, process, type, f, value, ...(key === undefined ? {} : { key }) }))
 }
 
-/** What a client asks for, and what comes of it. */
+/** An operation to generate, with its result and completion type. */
 export interface Draft {
   readonly f: string
   readonly input: Value
@@ -22,7 +22,7 @@ export interface Draft {
   readonly completion: Completion
 }
 
-/** Clients that call and return at random moments; operations that nobody ends stay open. */
+/** Returns an arbitrary for histories in which clients invoke and complete at random. Some operations may stay pending. */
 export function histories(drafts: fc.Arbitrary<Draft>, clients: number, ticks: number): fc.Arbitrary<HistoryEvent<Value>[]> {
   const tick = fc.record({ client: fc.nat(clients - 1), draft: drafts })
   return fc.noBias(fc.array(tick, { minLength: ticks / 2, maxLength: ticks })).map((all) => {
@@ -43,7 +43,7 @@ export function histories(drafts: fc.Arbitrary<Draft>, clients: number, ticks: n
   })
 }
 
-/** A completed operation with the events that bound it; `Infinity` where it is open or crashed. */
+/** An operation with its invocation and completion indices. `to` is `Infinity` if it is pending or indeterminate. */
 export interface Span {
   readonly f: string
   readonly input: Value
@@ -53,7 +53,7 @@ export interface Span {
   readonly to: number
 }
 
-/** The operations of a history, paired anew and plainly, for references to judge by. */
+/** Pairs invocations with completions, independently of the checkers. */
 export function spans(history: readonly HistoryEvent<Value>[]): Span[] {
   return history.flatMap((call): Span[] => {
     if (call.type !== 'invoke') return []

@@ -1,11 +1,11 @@
 /**
- * Stores that a few clients use at the same time, and what the clients see. Each operation takes effect at one moment between its call
- * and its return; a store may do so wrongly in one operation, where a bug is planted.
+ * Simulates concurrent clients of a store. Each operation takes effect atomically between its invocation and completion. A bug can be
+ * injected into one operation.
  */
 import type { Value } from '../../../../core/value.ts'
 import type { HistoryEvent } from '../../../history.ts'
 
-/** When an operation was called, in versions of the state; and a number to choose by. */
+/** The index of the latest state when an operation was invoked, and a random number. */
 export interface Moment {
   readonly called: number
   readonly choice: number
@@ -13,25 +13,25 @@ export interface Moment {
 
 export interface Store<State> {
   readonly initial: State
-  /** What a client asks for next: the number of operations before, and a number to choose by. */
+  /** Generates the next operation from the number of earlier operations and a random number. */
   readonly command: (count: number, choice: number) => { readonly f: string; readonly input: Value; readonly isRead: boolean }
-  /** The state after an update, given all states so far. */
+  /** Returns the state after an update, given all states so far. */
   readonly update: (states: readonly State[], input: Value, moment: Moment) => State
   readonly read: (states: readonly State[], input: Value, moment: Moment) => Value
-  /** What some operation does instead, by the name of the bug. */
+  /** The injectable bugs, by name. */
   readonly bugs: Readonly<Record<string, Bug<State>>>
 }
 
 export interface Bug<State> {
   readonly update?: Store<State>['update']
   readonly read?: Store<State>['read']
-  /** An update that the client is told has failed takes effect. */
+  /** Whether an update takes effect although it is reported as failed. */
   readonly failed?: true
 }
 
 export interface Lived {
   readonly history: HistoryEvent<Value>[]
-  /** The call of the operation in which the bug is; `null`: it was not reached. */
+  /** The invocation index of the faulty operation, or null if the bug was not triggered. */
   readonly planted: number | null
 }
 
@@ -50,8 +50,8 @@ interface Client {
 const clientsCount = 4
 
 /**
- * One tick a number: the client that it chooses calls, takes effect, returns, fails or crashes.
- * @param bug in the operation before which so many others of its kind have taken effect
+ * Runs the simulation. Each number selects a client, which invokes, applies, completes, fails or crashes.
+ * @param bug the bug to inject, after `after` eligible operations have run correctly
  */
 export function lived<State>(
   store: Store<State>,

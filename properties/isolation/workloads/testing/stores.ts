@@ -1,4 +1,4 @@
-/** A bank, a counter, a set and keys to fork, as right stores, and the bugs that can be planted in them. */
+/** Correct stores for the bank, counter, set and long-fork workloads, with injectable bugs. */
 import type { Value } from '../../../../core/value.ts'
 import type { Moment, Store } from './store.ts'
 
@@ -8,10 +8,10 @@ type Transfer = { readonly from: string; readonly to: string; readonly amount: n
 const accounts = ['a', 'b', 'c'] as const
 const balance = 2 ** 40
 
-/** What all accounts hold together. */
+/** The sum of all balances. */
 export const bankTotal: number = accounts.length * balance
 
-/** Every transfer has an amount of its own, a power of two. Reads may be of any state so far, as under snapshot isolation. */
+/** Each transfer has a distinct power of two as its amount. Reads may return a slightly stale snapshot. */
 export const bankStore: Store<Balances> = {
   initial: Object.fromEntries(accounts.map((account) => [account, balance])),
   command: (count, choice) => {
@@ -70,7 +70,7 @@ export const setStore: Store<readonly Value[]> = {
 
 const keys = [0, 1, 2, 3]
 
-/** The keys that are written, in the order of the writes; each is written once. Reads may be of any state so far. */
+/** The state is the list of keys written, in order. Each key is written once. Reads may return a slightly stale snapshot. */
 export const forkStore: Store<readonly number[]> = {
   initial: [],
   command: (count, choice) =>
@@ -80,7 +80,7 @@ export const forkStore: Store<readonly number[]> = {
   update: (states, input) => [...latest(states), writtenKey(input)],
   read: (states, input, { choice }) => view(states[states.length - 1 - (choice % Math.min(3, states.length))] as readonly number[], input),
   bugs: {
-    // As if the last two writes had come the other way round.
+    // Read as if the last two writes had happened in the opposite order.
     'long fork': { read: (states, input) => view(latest(states).toSpliced(-2, 1), input) },
     'failed write': { failed: true },
     'torn read': {
