@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { firstWhere } from './bisect.ts'
 
-it('finds the first index that a condition holds from, looking at few', () => {
+it('finds the first index that satisfies a monotonic predicate, in logarithmically many calls', () => {
   fc.assert(
     fc.property(fc.nat(1000), fc.nat(1000), fc.nat(2000), (from, count, first) => {
       let looks = 0

@@ -1,4 +1,4 @@
-/** The first index of a range from which on a condition holds, by bisection; `to` where it holds for none. */
+/** Returns the first index in [from, to) that satisfies `holds`, or `to` if none does. The predicate must be false and then true. */
 export function firstWhere(from: number, to: number, holds: (index: number) => boolean): number {
   let [low, high] = [from, to]
   while (low < high) {

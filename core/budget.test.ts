@@ -2,13 +2,13 @@ import { describe, expect, it } from 'vitest'
 import { Budget, LimitReached, withinLimits } from './budget.ts'
 
 describe('a budget', () => {
-  it('ends work of many steps once its time is up, and not before', () => {
+  it('throws from spend only after many steps, and only when the time is up', () => {
     expect(withinLimits(() => new Budget({ seconds: 0 }).spend(1))).toEqual({ value: undefined })
     expect(withinLimits(() => new Budget({ seconds: 0 }).spend(1 << 21))).toEqual({ limit: 'time' })
     expect(withinLimits(() => new Budget({ seconds: 60 }).spend(1 << 21))).toEqual({ value: undefined })
   })
 
-  it('sums up small steps', () => {
+  it('accumulates small step counts until a clock check is due', () => {
     const budget = new Budget({ seconds: 0 })
     const work = (): void => {
       for (let i = 0; i < 1 << 21; i++) budget.spend(1)
@@ -16,13 +16,13 @@ describe('a budget', () => {
     expect(withinLimits(work)).toEqual({ limit: 'time' })
   })
 
-  it('refuses more memory than it has', () => {
+  it('rejects an allocation above the memory limit', () => {
     const budget = new Budget({ megabytes: 1 })
     expect(withinLimits(() => budget.requireBytes(2 ** 20))).toEqual({ value: undefined })
     expect(withinLimits(() => budget.requireBytes(2 ** 20 + 1))).toEqual({ limit: 'memory' })
   })
 
-  it('tells whenever the time is looked at, also in its parts', () => {
+  it('calls its callback on every clock check, including those of sub-budgets', () => {
     let looks = 0
     const budget = new Budget({}, () => looks++)
     budget.part(0.5, 1).exhausted()
@@ -30,7 +30,7 @@ describe('a budget', () => {
     expect(looks).toBe(2)
   })
 
-  it('takes what the runtime refuses as a limit, and no other error', () => {
+  it('reports runtime allocation failures and stack overflows as the memory limit, and rethrows other errors', () => {
     expect(withinLimits(() => new Int32Array(2 ** 40))).toEqual({ limit: 'memory' })
     expect(withinLimits(() => 'a'.repeat(2 ** 30))).toEqual({ limit: 'memory' })
     expect(

@@ -1,40 +1,50 @@
-/** What a computation may use up: time and memory. */
+/** Time and memory limits for long computations. */
 import { clock } from './clock.ts'
 
-/** What a search may use up; ends in `unknown`. */
+/** Resource limits for a search. Reaching one gives the verdict `unknown`. */
 export interface Limits {
-  /** Of one file or history, all its keys together. */
+  /** The time limit for one file or history, across all its keys. Unlimited by default. */
   readonly seconds?: number
-  /** Memory for the configurations of a search, in units of 2^20 bytes; 1,024 by default. */
+  /** The memory limit for a search's configurations, in MiB. The default is 1,024. */
   readonly megabytes?: number
 }
 
-/** How many steps are taken between looks at the clock: some milliseconds. */
+/** Steps between clock checks, which amount to a few milliseconds. */
 const stepsBetweenLooks = 1 << 20
 
+/**
+ * A deadline and a memory limit, enforced cooperatively. The clock starts when the budget is created.
+ *
+ * @example
+ * const budget = new Budget({ seconds: 10 })
+ * const result = withinLimits(() => {
+ *   for (const item of items) budget.spend(visit(item))
+ * })
+ * if ('limit' in result) console.log(`stopped at the ${result.limit} limit`)
+ */
 export class Budget {
   readonly #until: number
-  /** How many bytes may be used. */
+  /** The memory limit in bytes. */
   readonly bytes: number
   readonly #onLook: () => void
   #untilLook = stepsBetweenLooks
 
-  /** @param onLook called whenever the time is looked at, which long searches do now and then */
+  /** @param onClockCheck called on every clock check, so a long search calls it periodically */
   constructor({ seconds = Number.POSITIVE_INFINITY, megabytes = 1024 }: Limits = {}, onLook: () => void = () => {}) {
     this.#until = clock.now() + 1000 * seconds
     this.bytes = megabytes * 2 ** 20
     this.#onLook = onLook
   }
 
-  /** The limit that is reached, if one is. */
+  /** Returns `'time'` if the deadline has passed, and `null` otherwise. */
   exhausted(): 'time' | null {
     this.#onLook()
     return clock.now() >= this.#until ? 'time' : null
   }
 
   /**
-   * Counts steps of work, of a few nanoseconds each, and looks at the clock once there have been many.
-   * @throws LimitReached
+   * Counts steps of work, of a few nanoseconds each, and checks the clock after every `stepsPerClockCheck`.
+   * @throws LimitReached if the deadline has passed
    */
   spend(steps: number): void {
     this.#untilLook -= steps
@@ -43,24 +53,24 @@ export class Budget {
     this.requireTime()
   }
 
-  /** @throws LimitReached if no time is left */
+  /** @throws LimitReached if the deadline has passed */
   requireTime(): void {
     if (this.exhausted() !== null) throw new LimitReached('time')
   }
 
-  /** @throws LimitReached if so much memory may not be used */
+  /** @throws LimitReached if `bytes` exceeds the memory limit */
   requireBytes(bytes: number): void {
     if (bytes > this.bytes) throw new LimitReached('memory')
   }
 
-  /** A budget of a part of the time that is left, and at most so many seconds. */
+  /** Returns a sub-budget with `share` of the remaining time, at most `seconds`, and the same memory limit. */
   part(share: number, seconds: number = Number.POSITIVE_INFINITY): Budget {
     const left = Math.max(0, (this.#until - clock.now()) / 1000)
     return new Budget({ seconds: Math.min(left * share, seconds), megabytes: this.bytes / 2 ** 20 }, this.#onLook)
   }
 }
 
-/** Ends a computation that has no result without going on. */
+/** Thrown to abort a computation that has reached a limit. `withinLimits` catches it. */
 export class LimitReached extends Error {
   override readonly name = 'LimitReached'
   readonly limit: 'time' | 'memory'
@@ -71,7 +81,7 @@ export class LimitReached extends Error {
   }
 }
 
-/** What a computation comes to, or the limit that ended it. */
+/** Runs `compute`, and returns its value or the limit that aborted it. Other errors propagate. */
 export function withinLimits<T>(compute: () => T): { readonly value: T } | { readonly limit: 'time' | 'memory' } {
   try {
     return { value: compute() }
@@ -82,11 +92,11 @@ export function withinLimits<T>(compute: () => T): { readonly value: T } | { rea
   }
 }
 
-/** The runtime's own words for arrays, maps, texts and recursion that are too large. */
+/** Matches the runtime's messages for oversized arrays, maps and strings, and for stack overflow. */
 const noRoom =
   /allocation failed|could not allocate memory|invalid (typed )?array length|invalid string length|maximum (call stack )?size exceeded/i
 
-/** Whether an error means that there was no room: ours, or the runtime's own. */
+/** Returns whether an error is our memory limit or an allocation failure of the runtime. */
 export function isOutOfMemory(error: unknown): boolean {
   return error instanceof LimitReached ? error.limit === 'memory' : error instanceof RangeError && noRoom.test(error.message)
 }

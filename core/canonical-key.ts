@@ -1,20 +1,21 @@
 /**
- * Plain data (null, booleans, numbers, strings, arrays and plain objects) as text: two values share a key exactly when they are
- * structurally equal, whatever the order of their keys.
+ * Serializes plain data (null, booleans, finite numbers, strings, arrays and plain objects) to canonical keys. Two values have the same key
+ * exactly when they are structurally equal, regardless of property order.
  */
 
 export interface DataRules {
-  /** Whether integers may be bigints; they equal numbers of the same size. */
+  /** Whether bigints are allowed. A bigint equals the number with the same value. */
   readonly bigints: boolean
-  /** The error for a value that is not plain data: where it is, and what. */
+  /** Creates the error for a value that is not plain data, from its path and a description. */
   readonly refuse: (path: string, what: string) => Error
-  /** Keys of frozen values. */
+  /** A cache of the keys of deeply frozen values. It is only read here. */
   readonly known?: WeakMap<object, string>
 }
 
-/** The path is what errors call the value. */
+/** Returns the canonical key of a value. `path` names the value in error messages. */
 export type CanonicalKey = (value: unknown, path?: string) => string
 
+/** Creates a function that computes canonical keys under the given rules. */
 export function canonicalKeys({ bigints, refuse, known }: DataRules): CanonicalKey {
   function keyOf(value: unknown): string {
     switch (typeof value) {
@@ -51,7 +52,7 @@ export function canonicalKeys({ bigints, refuse, known }: DataRules): CanonicalK
     try {
       return keyOf(value)
     } catch (error) {
-      // Paths and cycles are looked for only where something is wrong: building them for every value would cost more than the keys.
+      // Look for the offending path or cycle only after a failure. Tracking them for every value would cost more than the keys.
       if (!(error instanceof NotPlain || error instanceof RangeError)) throw error
       const flaw = flawIn(value, path, bigints, new Set())
       throw flaw === null ? error : refuse(flaw.path, flaw.what)
@@ -64,18 +65,18 @@ function sortedKeys(value: object): string[] {
   return isInOrder(names) ? names : names.sort()
 }
 
-/** The names of most objects are, and sorting takes longer than looking. */
+/** Returns whether `names` is sorted. Most objects' keys already are, and checking is faster than sorting. */
 export function isInOrder(names: readonly string[]): boolean {
   for (let i = 1; i < names.length; i++) if ((names[i - 1] as string) > (names[i] as string)) return false
   return true
 }
 
-/** Arrays and plain objects: what can hold data. */
+/** Returns whether a value is an array or a plain object. */
 export function isPlainContainer(value: object): boolean {
   if (Array.isArray(value)) return true
   const prototype = Object.getPrototypeOf(value) as object | null
   if (prototype === Object.prototype || prototype === null) return true
-  // Test runners such as jest give each file an Object of its own.
+  // Accept plain objects from another realm. Test runners such as Jest give each file its own `Object`.
   return Object.getPrototypeOf(prototype) === null && Object.hasOwn(prototype, 'isPrototypeOf')
 }
 
@@ -84,7 +85,7 @@ class NotPlain extends Error {}
 function numberKey(value: number): string {
   if (Number.isSafeInteger(value)) return value === 0 ? '0' : String(value)
   if (!Number.isFinite(value)) throw new NotPlain()
-  // A bigint and a number beyond 2^53 that are equal have the same digits.
+  // Write all digits, so that a number above 2^53 has the same key as the equal bigint.
   return Number.isInteger(value) ? BigInt(value).toString() : String(value)
 }
 
@@ -95,7 +96,7 @@ interface Flaw {
 
 const depthMax = 1000
 
-/** The first part of a value that is not plain data. */
+/** Returns the path and description of the first part of a value that is not plain data, or `null`. */
 function flawIn(value: unknown, path: string, bigints: boolean, around: ReadonlySet<unknown>): Flaw | null {
   if (value === undefined) return { path, what: 'undefined (use null, or leave the key out)' }
   if (typeof value === 'number') return Number.isFinite(value) ? null : { path, what: String(value) }

@@ -1,4 +1,6 @@
-/** What is used of lodash, from the one file that has all of it: its functions one by one are 170 files, which every command would wait for. */
+/**
+ * The lodash functions that we use, taken from its single bundle. Importing them individually loads 170 files, which slows every command.
+ */
 import lodash from 'lodash'
 
 type Lodash = typeof lodash

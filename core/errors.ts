@@ -1,8 +1,3 @@
-/**
- * Everything a user can cause arrives as a `UserError`: one line, a stable code, the place and the remedy.
- * Anything else that is thrown is a defect of ours.
- */
-
 export type ErrorCode =
   | 'unknown-constant'
   | 'bad-constant'
@@ -19,6 +14,10 @@ export type ErrorCode =
   | 'bad-log'
   | 'bad-file'
 
+/**
+ * An error caused by the user's model, options or files. It has a stable `code` and a one-line message with the location and a fix. Unless
+ * it is a `HistoryError`, anything else thrown is a bug in this package.
+ */
 export class UserError extends Error {
   readonly code: ErrorCode
 
@@ -29,21 +28,20 @@ export class UserError extends Error {
   }
 }
 
-/** True also for errors of a second copy of this package, which a user's model file may have loaded. */
+/** Tests by name instead of class, to recognize errors from a second copy of this package that a model file may have loaded. */
 export function isUserError(error: unknown): error is UserError {
   return error instanceof Error && error.name === 'UserError' && 'code' in error
 }
 
-/** What is wrong; what to do about it is said behind the last semicolon. */
+/** Returns an error's message without the suggested fix, which follows the last semicolon. */
 export function withoutRemedy({ message }: UserError): string {
   return message.replace(/; [^;]*$/, '')
 }
 
-/** The message of what was thrown, which may be anything. */
+/** Returns the message of any thrown value. */
 export function thrownText(thrown: unknown): string {
   return thrown instanceof Error ? thrown.message : String(thrown)
 }
 
-/** Errors for `requireOptions`. */
 export const badOption = (message: string): UserError => new UserError('bad-option', message)
 export const badModel = (message: string): UserError => new UserError('bad-model', message)

@@ -3,7 +3,7 @@ interface Memory<Key, Value> {
   set(key: Key, value: Value): unknown
 }
 
-/** What a map holds for a key; made when it is asked for first. */
+/** Returns the value for `key`, creating and storing it first if it is absent. */
 export function getOrMake<Key, Value>(memory: Memory<Key, Value>, key: Key, make: () => Value): Value {
   const known = memory.get(key)
   if (known !== undefined) return known

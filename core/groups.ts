@@ -1,6 +1,6 @@
-/** Lists by key; keys and items stay in the order in which they came. */
+/** Multimaps that preserve the insertion order of keys and items. */
 
-/** Appends to the list of a key, and returns its new length, as `push` does. */
+/** Appends an item to the list for `key`, and returns the list's new length. */
 export function pushTo<Key, Item>(lists: Map<Key, Item[]>, key: Key, item: Item): number {
   const list = lists.get(key)
   if (list !== undefined) return list.push(item)
@@ -8,7 +8,7 @@ export function pushTo<Key, Item>(lists: Map<Key, Item[]>, key: Key, item: Item)
   return 1
 }
 
-/** The items of each key, which may be anything that a map tells apart. */
+/** Groups items by key. Keys are compared as in a `Map`, so they need not be strings. */
 export function groupsOf<Key, Item>(items: Iterable<Item>, keyOf: (item: Item) => Key): Map<Key, Item[]> {
   const groups = new Map<Key, Item[]>()
   for (const item of items) pushTo(groups, keyOf(item), item)

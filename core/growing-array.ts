@@ -1,19 +1,17 @@
-/** Typed arrays that grow. */
-
 type TypedArray = Int8Array | Uint8Array | Int32Array | Float64Array
 type Make<T> = new (length: number) => T
 
-/** A copy with room for so many elements; those after its own are zero. */
+/** Returns a copy of a typed array, padded with zeros to `length`. */
 export function extended<T extends TypedArray>(array: T, length: number): T {
   const longer = new (array.constructor as Make<T>)(length)
   longer.set(array)
   return longer
 }
 
-/** Elements are added at its end. */
+/** An append-only typed array that doubles its capacity as needed. */
 export class GrowingArray<T extends TypedArray = Int32Array<ArrayBuffer>> {
   length = 0
-  /** The first `length` of these; replaced when there is no more room. */
+  /** The backing array, of which the first `length` elements are in use. It is replaced when it grows. */
   array: T
   readonly #make: Make<T>
 
@@ -27,7 +25,7 @@ export class GrowingArray<T extends TypedArray = Int32Array<ArrayBuffer>> {
     this.array[this.length++] = value
   }
 
-  /** What was in it, which is empty now, in no more memory than that needs. */
+  /** Returns the elements in an array of exactly their size, and empties this one. */
   take(): T {
     const taken = this.array.slice(0, this.length) as T
     this.array = new this.#make(1)

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { Heap } from './heap.ts'
 
-it('gives its integers back by ascending key, then by their size', () => {
+it('pops integers in ascending order of key, breaking ties by the smaller integer', () => {
   fc.assert(
     fc.property(fc.array(fc.oneof(fc.integer(), fc.constant(Number.POSITIVE_INFINITY), fc.nat({ max: 3 }))), (keys) => {
       const heap = new Heap(keys)

@@ -1,9 +1,9 @@
-/** Small integers, of which the one with the least key is taken out first; of equal keys, the least integer. */
+/** A binary min-heap of small non-negative integers, ordered by an external array of keys and then by value. */
 export class Heap {
   readonly #keys: ArrayLike<number>
   readonly #items: number[] = []
 
-  /** @param keys of each integer */
+  /** @param keys the key of each integer, which must not change while that integer is in the heap */
   constructor(keys: ArrayLike<number>) {
     this.#keys = keys
   }
@@ -21,7 +21,7 @@ export class Heap {
     items[at] = item
   }
 
-  /** -1: it is empty. */
+  /** Removes and returns the least item, or -1 if the heap is empty. */
   pop(): number {
     const items = this.#items
     const least = items[0]

@@ -1,24 +1,22 @@
-/** What a history, a specification or an option can have wrong: one line that says where, what was expected and what to do. */
-
 export type HistoryErrorCode =
-  /** A file that is not in the format it looks like. */
+  /** The file is not valid in its detected format. */
   | 'history-syntax'
-  /** Events that no clients can have produced: two returns for one call, a return without a call, a time that runs backwards. */
+  /** The events are impossible: two returns for one call, a return without a call, or time running backwards. */
   | 'history-events'
-  /** An operation that the specification does not know, or with an argument of another shape. */
+  /** An operation is not in the specification, or its argument has the wrong shape. */
   | 'history-operation'
-  /** A value that is not plain data. */
+  /** A value is not plain data. */
   | 'not-plain-data'
-  /** A specification that contradicts itself. */
+  /** The specification is inconsistent. */
   | 'specification'
-  /** An unknown model, level or option. */
+  /** A model, level or option is unknown. */
   | 'option'
 
-/** An error of whoever wrote the history, the specification or the options; never a defect of this library. */
+/** An error in the user's history, specification or options. Its one-line message gives the location, what was expected, and a fix. */
 export class HistoryError extends Error {
   override readonly name = 'HistoryError'
   readonly code: HistoryErrorCode
-  /** The index of the event whose value is wrong, for readers that know its line. */
+  /** The index of the invalid event, which a file reader can translate to a line number. */
   readonly event: number | undefined
 
   constructor(code: HistoryErrorCode, message: string, event?: number) {

@@ -1,4 +1,4 @@
-/** The options of whoever checks histories. */
+/** Options shared by the history checkers, and their validation. */
 import type { Limits } from './budget.ts'
 import { HistoryError } from './history-error.ts'
 import { type OptionNames, requireOptions as requireKnown } from './options.ts'
@@ -6,18 +6,18 @@ import type { Value } from './value.ts'
 
 export type { OptionNames } from './options.ts'
 
-/** What a recorded history leaves open; each choice can flip a verdict. */
+/** How to interpret the ambiguities of a recorded history. Each choice can change the verdict. */
 export interface Reading {
-  /** What `fail` says: the operation did not happen, or it ran and the client observed its failure. By name of operation, or for all. */
+  /** The meaning of `fail`: the operation had no effect, or it ran and failure was its result. Set it per operation name, or for all. */
   readonly fail?: FailReading | Readonly<Record<string, FailReading>>
   /**
-   * What a completed operation of an observer with the value null has returned: null itself, or nobody knows what. Where null says
-   * nothing, an operation invoked with null has the argument that its completion names.
+   * The meaning of null as the result of a read-only operation: the value null, or an unknown result. With `'unknown'`, an operation
+   * invoked with null takes its argument from its completion.
    */
   readonly nil?: 'value' | 'unknown'
-  /** Reads of values that nothing in the history writes: a violation, or not looked at (the history is only a part). */
+  /** Whether reading a value that the history never writes is a violation. Use `'ignored'` for a partial history. */
   readonly neverWritten?: 'violation' | 'ignored'
-  /** The state at the start, instead of the specification's own. */
+  /** Overrides the specification's initial state. */
   readonly initial?: Value
 }
 
@@ -33,7 +33,10 @@ export const readingNames: OptionNames<Reading> = {
 
 const badOption = (message: string): HistoryError => new HistoryError('option', message)
 
-/** @throws HistoryError `option`, with the nearest name; also for names in `limits` and `reading` */
+/**
+ * Validates option names and enumerated values, including those nested in `limits` and `reading`.
+ * @throws HistoryError `option`, suggesting the closest valid name
+ */
 export function requireOptions<T extends object>(where: string, given: T, names: OptionNames<NoInfer<T>>): void {
   requireKnown(where, given, names, badOption)
   const { limits, reading } = given as { readonly limits?: Limits; readonly reading?: Reading }
@@ -41,7 +44,7 @@ export function requireOptions<T extends object>(where: string, given: T, names:
   if (reading !== undefined) requireKnown(`${where}: reading`, reading, readingNames, badOption)
 }
 
-/** Those of the options that a function called with them takes. */
+/** Returns the options that are listed in `names`, for passing to a function that accepts only those. */
 export function optionsIn<T extends object, N extends keyof T>(given: T, names: Readonly<Record<N, unknown>>): Pick<T, N> {
   return Object.fromEntries(Object.entries(given).filter(([name]) => Object.hasOwn(names, name))) as Pick<T, N>
 }

@@ -1,4 +1,4 @@
-/** Runs what works in slices to its end, in one go. */
+/** Runs a generator to completion, discarding what it yields, and returns its result. */
 export function finish<Result>(run: Generator<unknown, Result, undefined>): Result {
   let slice = run.next()
   while (!slice.done) slice = run.next()

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { expect, it } from 'vitest'
 
-/** The tag is made of the flags, and compiled code is used only under the tag that it was made with. */
+/** Observes V8's flags through the code cache tag, which is derived from them. Cached code is used only if its tag matches. */
 const script = `
 import { cachedDataVersionTag, setFlagsFromString } from 'node:v8'
 import { inlineAsUsual, inlineLess } from '${new URL('inlining.ts', import.meta.url)}'
@@ -15,7 +15,7 @@ if (flags !== null) setFlagsFromString(flags)
 console.log(JSON.stringify({ unasked, isUsual: usual === first, isLessAgain: cachedDataVersionTag() === less }))
 `
 
-it('has the flags as they were while a thread starts, and leaves them alone in a process of somebody else', () => {
+it('restores the default flags while a thread starts, and changes nothing unless inlining was reduced', () => {
   const printed = execFileSync(process.execPath, ['--import', 'tsx', '--input-type=module', '--eval', script], { encoding: 'utf8' })
   expect(JSON.parse(printed)).toEqual({ unasked: null, isUsual: true, isLessAgain: true })
 })

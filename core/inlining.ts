@@ -1,19 +1,16 @@
-/**
- * Has V8 compile less of the engine's functions into each other. Most of them are busy for a moment only, and a short check spends up to a fifth
- * less processor time like this.
- */
+/** Reduces V8's inlining budget. Most engine functions are hot only briefly, so a short check uses up to a fifth less CPU time. */
 import { versions } from 'node:process'
 import { setFlagsFromString } from 'node:v8'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 
 const less = '--max-inlined-bytecode-size-cumulative=300'
 const usual = '--max-inlined-bytecode-size-cumulative=920'
-/** A later version may not know the flag any more, and would say so in every run. */
+/** The newest Node major version tested. A later one might not have the flag, and would print a warning on every run. */
 const newestTried = 26
-/** Flags hold for the whole process, so other threads and other copies of this module must know of them, too. */
+/** Key in the environment data. V8 flags are process-wide, so other threads and other copies of this module must see the setting. */
 const isLess = 'counterpoint.inlinesLess'
 
-/** For a process of our own, not for one that only imports the checker. */
+/** Reduces inlining for the whole process. Call it only in our own processes, never from library code. */
 export function inlineLess(): void {
   if (Number.parseInt(versions.node, 10) > newestTried) return
   setFlagsFromString(less)
@@ -21,8 +18,9 @@ export function inlineLess(): void {
 }
 
 /**
- * To be called before a thread starts. While a flag is changed, Node cannot use the compiled code of its own modules, and the start takes twice as long.
- * @returns the flags that the thread is to set once it runs, if any
+ * Restores the default flags. Call it before starting a thread: while a flag is changed, Node cannot use the code cache for its built-in
+ * modules, and start-up takes twice as long.
+ * @returns the flags for the thread to set once it runs, or `null` if inlining was never reduced
  */
 export function inlineAsUsual(): string | null {
   if (getEnvironmentData(isLess) !== true) return null

@@ -1,10 +1,12 @@
-/** Gives every distinct value a small integer, in order of first appearance, so that hot loops compare and index instead of hashing. */
+/**
+ * Assigns dense integer IDs to distinct values in order of first appearance, so that hot loops can compare and index instead of hashing.
+ */
 export class Interner<T> {
   readonly values: T[] = []
   readonly #ids = new Map<string | number, number>()
   readonly #keyOf: (value: T) => string | number
 
-  /** @param keyOf equal for equal values only */
+  /** @param keyOf must return equal keys exactly for equal values */
   constructor(keyOf: (value: T) => string | number) {
     this.#keyOf = keyOf
   }
@@ -18,7 +20,7 @@ export class Interner<T> {
     return this.#ids.get(key) ?? this.add(key, value)
   }
 
-  /** The integer of the value with this key, if it has one. */
+  /** Returns the ID of the value with this key, if it has been interned. */
   protected known(key: string | number): number | undefined {
     return this.#ids.get(key)
   }
@@ -28,7 +30,7 @@ export class Interner<T> {
     return this.values.push(value) - 1
   }
 
-  /** The integer of a value that has one already; else -1. */
+  /** Returns the ID of a value without interning it, or -1 if it has none. */
   find(value: T): number {
     return this.#ids.get(this.#keyOf(value)) ?? -1
   }

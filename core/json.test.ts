@@ -18,12 +18,12 @@ const { value } = fc.letrec<{ value: Json }>((tie) => ({
 }))
 
 describe('canonicalKey', () => {
-  it('takes objects of another realm, as test runners make them, for what they are', () => {
+  it('accepts plain objects from another realm, and rejects its class instances', () => {
     expect(canonicalKey(runInNewContext('({ b: [1], a: {} })'))).toBe('{"a":{},"b":[1]}')
     expect(() => canonicalKey(runInNewContext('new (class Account {})()'))).toThrow('value is a Account')
   })
 
-  it('is the same for two values exactly when lodash finds them equal', () => {
+  it('is equal for two values exactly when lodash considers them equal', () => {
     fc.assert(
       fc.property(value, value, (a, b) => {
         expect(canonicalKey(a) === canonicalKey(b)).toBe(isEqual(a, b))
@@ -33,40 +33,40 @@ describe('canonicalKey', () => {
     )
   })
 
-  it('is the same for a value and its copy, whatever the order of the keys', () => {
+  it('does not depend on property order', () => {
     fc.assert(fc.property(value, (a) => void expect(canonicalKey(reversed(a))).toBe(canonicalKey(a))))
   })
 
-  it('is JSON that reads back as an equal value', () => {
+  it('parses as JSON to an equal value', () => {
     fc.assert(fc.property(value, (a) => void expect(JSON.parse(canonicalKey(a))).toEqual(a)))
   })
 
-  it('tells arrays from objects with the same members', () => {
+  it('distinguishes arrays from objects with the same members', () => {
     expect(canonicalKey(['x'])).not.toBe(canonicalKey({ 0: 'x' }))
     expect(canonicalKey([])).not.toBe(canonicalKey({}))
     expect(canonicalKey([[], []])).not.toBe(canonicalKey([[[]]]))
   })
 
-  it('tells numbers, strings, booleans and null that print alike apart', () => {
+  it('distinguishes numbers, strings, booleans and null that print the same', () => {
     const alike: Json[] = [0, '0', null, 'null', true, 'true', '', [], ['']]
     expect(new Set(alike.map((each) => canonicalKey(each))).size).toBe(alike.length)
   })
 
-  it('takes -0 for 0, also inside', () => {
+  it('treats -0 as 0, also when nested', () => {
     expect(canonicalKey(-0)).toBe(canonicalKey(0))
     expect(canonicalKey([{ a: -0 }])).toBe(canonicalKey([{ a: 0 }]))
   })
 
-  it('takes an object without a prototype for one with', () => {
+  it('treats a null-prototype object as a plain object', () => {
     expect(canonicalKey(Object.assign(Object.create(null) as object, { a: 1 }))).toBe(canonicalKey({ a: 1 }))
   })
 
-  it('keeps a key named __proto__', () => {
+  it('preserves a property named __proto__', () => {
     expect(canonicalKey(JSON.parse('{"__proto__":1}'))).not.toBe(canonicalKey({}))
   })
 })
 
-describe('what is not plain data is refused with its path:', () => {
+describe('non-plain data is rejected with its path:', () => {
   class Point {
     readonly x = 1
   }
@@ -101,14 +101,14 @@ describe('what is not plain data is refused with its path:', () => {
     expect(refusal(() => plain(holes, 'n'))).toMatch(/^n\[1\] is undefined/)
   })
 
-  it('a value that contains itself', () => {
+  it('a cyclic value', () => {
     const loop: { in: unknown[] } = { in: [] }
     loop.in.push(loop)
     expect(refusal(() => canonicalKey(loop, 'n'))).toMatch(/^n\.in\[0\]/)
     expect(refusal(() => plain(loop, 'n'))).toMatch(/^n\.in\[0\]/)
   })
 
-  it('also where it is refused a second time', () => {
+  it('the same error on a second attempt', () => {
     const bad = { a: { b: undefined } }
     expect(refusal(() => plain(bad, 'n'))).toBe(refusal(() => plain(bad, 'n')))
   })
@@ -123,14 +123,14 @@ describe('what is not plain data is refused with its path:', () => {
 })
 
 describe('plain', () => {
-  it('freezes deeply and returns the very object', () => {
+  it('deep-freezes and returns the same object', () => {
     const given = { a: [{ b: {} }] }
     expect(plain(given)).toBe(given)
     const frozen = [given, given.a, given.a[0], given.a[0]?.b].map((each) => Object.isFrozen(each))
     expect(frozen).toEqual([true, true, true, true])
   })
 
-  it('freezes what is inside of an object that was frozen before', () => {
+  it('freezes the contents of a shallowly frozen object', () => {
     const inner = { x: 1 }
     plain(Object.freeze({ inner }))
     expect(Object.isFrozen(inner)).toBe(true)
@@ -146,7 +146,7 @@ describe('plain', () => {
     expect(found).toMatchObject({ part: { y: 5 } })
   })
 
-  it('does not change the object whose drafts it resolves', () => {
+  it('does not modify an object that contains drafts', () => {
     const draft = createDraft({ x: 1 })
     const holder = { draft }
     plain(holder)
@@ -154,17 +154,17 @@ describe('plain', () => {
     expect(Object.isFrozen(holder)).toBe(false)
   })
 
-  it('replaces what `reveal` knows, at any depth', () => {
+  it('replaces the proxies that `reveal` recognizes, at any depth', () => {
     const stand = { stand: 'in' }
     const reveal = (object: object): unknown => (object === stand ? { the: 'data' } : undefined)
     expect(plain([{ a: stand }, stand], 'value', reveal)).toEqual([{ a: { the: 'data' } }, { the: 'data' }])
   })
 
-  it('gives the same key to a frozen value as to its copy', () => {
+  it('does not change the canonical key', () => {
     fc.assert(fc.property(value, (a) => void expect(canonicalKey(plain(structuredClone(a)))).toBe(canonicalKey(a))))
   })
 
-  it('turns -0 into 0, so that what a model divides by does not depend on which came first', () => {
+  it('turns -0 into 0, so that division does not depend on which was interned first', () => {
     expect(Object.is(plain(-0), 0)).toBe(true)
   })
 })

@@ -1,13 +1,14 @@
-/** Plain data: the only values that live in states, messages and arguments. */
+/** Plain JSON data, the only kind of value allowed in states, messages and arguments. */
 import { current, isDraft } from 'immer'
 import { type CanonicalKey, canonicalKeys, isInOrder, isPlainContainer } from './canonical-key.ts'
 import { UserError } from './errors.ts'
 
 export type Json = null | boolean | number | string | readonly Json[] | { readonly [key: string]: Json }
 
-/** Replaces an engine's proxy by the data behind it; `undefined` means that the value is no such proxy. */
+/** Returns the data behind an engine proxy, or `undefined` if the value is not one. */
 export type Reveal = (value: object) => unknown
 
+/** The canonical keys of the objects frozen here. An object in this map is valid and deeply frozen. */
 const known = new WeakMap<object, string>()
 
 function notPlain(path: string, what: string): UserError {
@@ -15,30 +16,33 @@ function notPlain(path: string, what: string): UserError {
 }
 
 /**
- * The canonical key of plain data.
+ * Returns the canonical key of plain data.
  * @throws UserError `not-plain-data`, naming the path inside the value
  */
 export const canonicalKey: CanonicalKey = canonicalKeys({ bigints: false, refuse: notPlain, known })
 
-/** The value with immer drafts and engine proxies replaced by what they stand for, keys in order, deeply frozen. */
+/**
+ * Normalizes a value: resolves immer drafts and engine proxies, sorts object keys, and deep-freezes the result.
+ * @throws UserError `not-plain-data`
+ */
 export function plain(value: unknown, path = 'value', reveal?: Reveal): Json {
   if (value === null || typeof value === 'string' || typeof value === 'boolean') return value
   const data = revealed(value, path, reveal)
   return frozen(data, canonicalKey(data, path))
 }
 
-/** The same, not frozen yet, and perhaps not plain. */
+/** Resolves drafts and proxies and sorts object keys, without validating or freezing. */
 export function revealed(value: unknown, path: string, reveal?: Reveal): unknown {
   return withinStack(() => resolve(value, reveal), value, path)
 }
 
-/** Freezes plain data, which has this canonical key. */
+/** Deep-freezes validated data, and caches `key` as its canonical key. */
 export function frozen(data: unknown, key: string): Json {
   if (typeof data === 'object' && data !== null) freezeDeep(data, key)
   return data as Json
 }
 
-/** What is too deep for the stack has no key, and that error names the place. */
+/** Runs `compute`. If the stack overflows, lets `canonicalKey` throw an error that names the cyclic or overly deep path. */
 function withinStack(compute: () => unknown, value: unknown, path: string): unknown {
   try {
     return compute()
@@ -70,7 +74,7 @@ function resolve(value: unknown, reveal: Reveal | undefined): unknown {
   return Array.isArray(value) ? (copy ?? value) : inOrder((copy ?? source) as Record<string, unknown>)
 }
 
-/** With its keys sorted: equal values must be alike also to a model that asks for their keys. */
+/** Sorts an object's keys, so that equal values also look equal to a model that enumerates them. */
 function inOrder(value: Record<string, unknown>): Record<string, unknown> {
   const names = Object.keys(value)
   if (isInOrder(names)) return value

@@ -1,19 +1,19 @@
-/** What to choose instead of a name that does not exist. */
+/** Suggestions for misspelled names in error messages. */
 import { closest, distance } from 'fastest-levenshtein'
 
-/** Longer lists are cut. */
+/** The maximum number of candidates listed in a message. */
 const listedMax = 10
 
-/** The candidate that a name may be a misspelling of. */
+/** Returns the candidate closest to `name` by edit distance, or `null` if none is close enough to be a likely misspelling. */
 export function nearest(name: string, candidates: readonly string[]): string | null {
   if (candidates.length === 0) return null
-  // People do not remember which letters are capitals.
+  // Ignore case.
   const [given, ...known] = [name, ...candidates].map((one) => one.toLowerCase()) as [string, ...string[]]
   const near = closest(given, known)
   return distance(given, near) <= Math.max(2, name.length / 3) ? (candidates[known.indexOf(near)] ?? null) : null
 }
 
-/** `; did you mean "x"?` where a candidate is near, else the choice: the end of an error message. */
+/** Returns the end of an error message: `; did you mean "x"?` if a candidate is close, and otherwise a list of the candidates. */
 export function suggest(name: string, candidates: readonly string[]): string {
   if (candidates.length === 0) return '; none are declared'
   const near = nearest(name, candidates)

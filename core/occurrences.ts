@@ -1,8 +1,8 @@
-/** Counts small non-negative integers, and is cleared at no cost: for what is filled and emptied very often, where a `Set` would allocate each time. */
 import { extended } from './growing-array.ts'
 
+/** Counts small non-negative integers, with a constant-time `clear`. Use it in hot loops where a `Set` would allocate on each reuse. */
 export class Occurrences {
-  /** By integer, its count on top of `#zero`; what is below that is from before. */
+  /** Each integer's count plus `#zero`. Values up to `#zero` are left over from before the last `clear`. */
   #counts: Float64Array = new Float64Array(64)
   #zero = 0
   #largest = 0
@@ -11,7 +11,7 @@ export class Occurrences {
     return integer < this.#counts.length && (this.#counts[integer] as number) > this.#zero
   }
 
-  /** Returns how often it was added now. */
+  /** Increments an integer's count, and returns the new count. */
   add(integer: number): number {
     if (integer >= this.#counts.length) this.#counts = extended(this.#counts, 2 * integer)
     const count = Math.max(this.#counts[integer] as number, this.#zero) + 1

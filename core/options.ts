@@ -1,13 +1,14 @@
-/** Refuses options that do not exist: a misspelt one would otherwise be ignored, and the verdict trusted. */
+/** Rejects unknown options. A misspelled option would otherwise be ignored silently, and the verdict trusted. */
 import { suggest } from './names.ts'
 
-/** All options of a type, which the compiler compares with it; where an option is one of several words, those words. */
+/** Lists every option of `T`, as checked by the compiler. Each maps to its allowed strings, or to `true` if any value is accepted. */
 export type OptionNames<T> = Readonly<Record<keyof T, true | readonly string[]>>
 
 /**
- * @param where what the options were given to
- * @param names of the options; as a list, where any value is taken
- * @param errorOf makes the error that is thrown
+ * Throws if `options` has an unknown name or a string value that is not allowed.
+ * @param context prefix for the error message, such as the name of the called function
+ * @param names the valid options; a plain list accepts any values
+ * @param errorOf creates the error to throw
  */
 export function requireOptions<T extends object>(
   where: string,

@@ -6,7 +6,7 @@ const key = fc.oneof(fc.nat({ max: 5 }), fc.nat({ max: 300 }), fc.nat({ max: 2 *
 const value = fc.integer({ min: 1 - 2 ** 31, max: 2 ** 31 - 1 })
 
 describe('a pair map', () => {
-  it('answers as a Map does, and says what is absent', () => {
+  it('behaves like a Map, and returns `absent` for missing pairs', () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(key, key, value), { maxLength: 300 }), fc.array(fc.tuple(key, key)), (entries, questions) => {
         const map = new PairMap()
@@ -25,7 +25,7 @@ describe('a pair map', () => {
     )
   })
 
-  it('keeps 100,000 entries while it grows', () => {
+  it('retains 100,000 entries while it grows', () => {
     const map = new PairMap()
     for (let i = 0; i < 100_000; i++) map.set(i % 317, i, i)
     for (let i = 0; i < 100_000; i++) if (map.get(i % 317, i) !== i) expect.fail(`entry ${i} is lost`)

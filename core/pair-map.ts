@@ -1,17 +1,14 @@
-/**
- * Maps pairs of non-negative integers to integers: a square for small ones, which grows with them, and for the others a hash table
- * with open addressing, in one flat array.
- */
 import { hashPair } from './pair-table.ts'
 
+/** Maps pairs of non-negative integers to integers. Small pairs go in a dense square matrix, and the rest in an open-addressing table. */
 export class PairMap {
-  /** What `get` returns for pairs that are not there; never a value. */
+  /** The result of `get` for a missing pair. It cannot be stored as a value. */
   static readonly absent = -2147483648
 
   size = 0
   #side = 8
   #square: Int32Array = absentSquare(8)
-  /** Left, right and value; left is -1 where there is no entry. */
+  /** Triples of left, right and value. Left is -1 in an empty entry. */
   #entries: Int32Array = new Int32Array(3 * 16).fill(-1)
   #hashed = 0
   #mask = 15
@@ -29,7 +26,7 @@ export class PairMap {
     return PairMap.absent
   }
 
-  /** Adds a pair that is not there yet. */
+  /** Adds a pair, which must not be present yet. */
   set(left: number, right: number, value: number): void {
     this.size++
     if (left < sideMax && right < sideMax) {
@@ -68,7 +65,7 @@ export class PairMap {
   }
 }
 
-/** Beyond it a square would be mostly empty. */
+/** The largest side of the matrix. A larger one would be mostly empty. */
 const sideMax = 256
 
 function absentSquare(side: number): Int32Array {

@@ -6,7 +6,7 @@ const int32 = fc.oneof(fc.integer({ min: -4, max: 4 }), fc.integer({ min: -(2 **
 const unlimited = (): void => {}
 
 describe('a pair table', () => {
-  it('numbers pairs as a Map does, from any capacity', () => {
+  it('assigns IDs in order of first appearance, from any initial capacity', () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(int32, int32), { maxLength: 200 }), fc.integer({ min: 1, max: 64 }), (pairs, capacity) => {
         const table = new PairTable(capacity, unlimited)
@@ -22,7 +22,7 @@ describe('a pair table', () => {
     )
   })
 
-  it('keeps the numbers of 200,000 pairs while it grows, and tells left from right', () => {
+  it('preserves the IDs of 200,000 ordered pairs while it grows', () => {
     const table = new PairTable(1, unlimited)
     const sides = 450
     for (let i = 0; i < sides * sides; i++) table.put(Math.floor(i / sides), i % sides)
@@ -32,7 +32,7 @@ describe('a pair table', () => {
     expect(table.size).toBe(sides * sides)
   })
 
-  it('finds pairs that were there from the start after each growth', () => {
+  it('finds earlier pairs after each resize', () => {
     const table = new PairTable(1, unlimited)
     for (let i = 0; i < 3000; i++) {
       expect(table.put(i, -i)).toBe(i)
@@ -41,7 +41,7 @@ describe('a pair table', () => {
     }
   })
 
-  it('tells of each large allocation first, and is as it was where that is refused', () => {
+  it('calls reserve before growing, and stays intact if reserve throws', () => {
     const asked: number[] = []
     let refuse = false
     const table = new PairTable(4, (bytes) => {
@@ -61,7 +61,7 @@ describe('a pair table', () => {
     expect(table.put(-1, -1)).toBe(size)
   })
 
-  it('reports bytes that cover what it stores', () => {
+  it('reports at least the bytes that it stores', () => {
     const table = new PairTable(1, unlimited)
     for (let i = 0; i < 10_000; i++) table.put(i, 0)
     expect(table.bytes).toBeGreaterThanOrEqual(10_000 * 8 + 10_000 * 4)
@@ -69,7 +69,7 @@ describe('a pair table', () => {
 })
 
 describe('hashPair', () => {
-  it('spreads neighbouring pairs evenly over low and high bits', () => {
+  it('distributes neighbouring pairs evenly in both low and high bits', () => {
     for (const shift of [0, 24]) {
       const buckets = new Array<number>(256).fill(0)
       for (let left = 0; left < 256; left++) {

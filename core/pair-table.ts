@@ -1,21 +1,21 @@
-/**
- * Numbers pairs of 32-bit integers in the order of their first appearance: an append-only array of pairs under an
- * open-addressing index. Exact: a tag of spare hash bits in each index entry only saves most visits to unequal pairs.
- */
-
 const maxLoad = 0.8
 
+/**
+ * Interns pairs of 32-bit integers, assigning IDs in order of first appearance. It is an append-only array of pairs with an open-addressing
+ * index. Each index entry holds the ID plus 1, and in its spare bits a hash tag that avoids most comparisons with unequal pairs. Lookups
+ * are exact.
+ */
 export class PairTable {
-  /** How many distinct pairs there are; a `put` that raised it has added one. */
+  /** The number of distinct pairs. Compare it before and after `put` to detect a new pair. */
   size = 0
-  /** Left and right member of pair i at 2i and 2i + 1. */
+  /** Pair i is stored at indexes 2i and 2i + 1. */
   pairs: Int32Array
   #index: Int32Array
   #mask: number
   #room: number
   readonly #reserve: (bytes: number) => void
 
-  /** `reserve` is told of every allocation before it happens and may throw. */
+  /** @param reserve called with the size in bytes before each growth; it may throw to prevent it */
   constructor(capacity: number, reserve: (bytes: number) => void) {
     this.#reserve = reserve
     this.pairs = new Int32Array(2 * capacity)
@@ -29,7 +29,7 @@ export class PairTable {
     return this.pairs.byteLength + this.#index.byteLength
   }
 
-  /** The number of the pair, new or old. */
+  /** Returns the ID of a pair, adding the pair if it is new. */
   put(left: number, right: number): number {
     const hash = hashPair(left, right)
     const mask = this.#mask
@@ -54,7 +54,7 @@ export class PairTable {
     return id
   }
 
-  /** The number of the pair, or -1 if it is not there. */
+  /** Returns the ID of a pair, or -1 if it is absent. */
   find(left: number, right: number): number {
     const hash = hashPair(left, right)
     const mask = this.#mask
@@ -94,12 +94,14 @@ export class PairTable {
   }
 }
 
-/** An eighth more at a time, once it matters: copying is cheap beside the memory that doubling would leave unused. */
+/** Returns the next capacity. Large tables grow by an eighth, since copying costs less than the memory that doubling would waste. */
 function grownCapacity(size: number): number {
   return Math.ceil(size * (size < 1 << 14 ? 2 : 1.125)) + 1
 }
 
-/** A well-mixed 32-bit hash: packed states differ in few bits, and all bits must reach the index and the tag. */
+/**
+ * Hashes two integers to 32 well-mixed bits. Packed states differ in few bits, and each must affect both the index position and the tag.
+ */
 export function hashPair(left: number, right: number): number {
   let hash = Math.imul(left, 0x9e3779b1)
   hash ^= hash >>> 15

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { shortened, shortenedApart } from './shortened.ts'
 
-describe('long texts', () => {
-  it('lose their middle', () => {
+describe('shortening long strings', () => {
+  it('replaces the middle with an ellipsis', () => {
     expect(shortened('/queues/eu-west/billing', 13)).toBe('/queue…illing')
     expect(shortened('/queues/a', 13)).toBe('/queues/a')
   })
@@ -11,11 +11,11 @@ describe('long texts', () => {
     ['at their ends', ['/users/profiles/anna', '/users/profiles/bert'], ['/user…/anna', '/user…/bert']],
     ['in their middle', ['/users/profiles/anna/address', '/users/profiles/bert/address'], ['…les/a…ress', '…les/b…ress']],
     ['in their length', ['a'.repeat(30), 'a'.repeat(31)], ['…aaaa', '…aaaaa']],
-  ])('can be told apart if they differ %s', (_, texts, expected) => {
+  ])('keeps strings distinct when they differ %s', (_, texts, expected) => {
     expect(shortenedApart(texts, 11)).toEqual(expected)
   })
 
-  it('can be told apart if they are many that differ in several places', () => {
+  it('numbers the strings that are still equal after shortening', () => {
     const places = ['north', 'south', 'east']
     const texts = places.flatMap((a) => places.map((b) => `/a/long/beginning/${a}/a/long/middle/part/${b}/and/a/long/end/of/all`))
     const short = shortenedApart(texts, 20)

@@ -1,7 +1,7 @@
-/** Long texts made short so that they can still be told apart. */
+/** Shortens long strings while keeping them distinguishable. */
 import { groupsOf } from './groups.ts'
 
-/** A text of at most so many characters: what is too much is taken out of its middle, where two long values differ least often. */
+/** Shortens a string to at most `width` code points by replacing its middle, where long values differ least often, with an ellipsis. */
 export function shortened(text: string, width: number): string {
   const characters = Array.from(text)
   if (characters.length <= width) return text
@@ -10,10 +10,13 @@ export function shortened(text: string, width: number): string {
   return `${characters.slice(0, kept - tail).join('')}…${characters.slice(characters.length - tail).join('')}`
 }
 
-/** Characters before the first difference that are shown with it. */
+/** Characters of context shown before the first difference. */
 const lead = 4
 
-/** Different texts in the same order, each shortened; those that would look alike show where they differ, or else get a number. */
+/**
+ * Shortens distinct strings so that they stay distinct. Colliding results start near their first difference, and are numbered if they still
+ * collide, which can exceed `width`.
+ */
 export function shortenedApart(texts: readonly string[], width: number): string[] {
   const found = texts.map((text) => shortened(text, width))
   for (const group of alike(found)) {
@@ -27,7 +30,7 @@ export function shortenedApart(texts: readonly string[], width: number): string[
   return found
 }
 
-/** The places of equal texts. */
+/** Returns the indexes of each group of equal strings. */
 function alike(texts: readonly string[]): number[][] {
   return [...groupsOf(texts.keys(), (i) => texts[i]).values()].filter(({ length }) => length > 1)
 }

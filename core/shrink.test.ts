@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { shrink } from './shrink.ts'
 
 describe('shrinking', () => {
-  it('leaves what is needed and nothing else', () => {
+  it('keeps exactly the units that the failure needs', () => {
     fc.assert(
       fc.property(fc.uniqueArray(fc.nat(59), { maxLength: 60 }), fc.uniqueArray(fc.nat(59), { maxLength: 6 }), (units, drawn) => {
         const needed = units.filter((unit) => drawn.includes(unit))
@@ -13,7 +13,7 @@ describe('shrinking', () => {
     )
   })
 
-  it('leaves a set of which no single one can be left out, also where fewer can be less wrong', () => {
+  it('returns a 1-minimal result even for a non-monotonic predicate', () => {
     fc.assert(
       fc.property(fc.array(fc.nat(9), { minLength: 1, maxLength: 40 }), fc.integer({ min: 1, max: 9 }), (units, divisor) => {
         const sum = (kept: readonly number[]): number => kept.reduce((total, unit) => total + unit, 0)
@@ -25,7 +25,7 @@ describe('shrinking', () => {
     )
   })
 
-  it('says that it had no time', () => {
+  it('reports a non-minimal result when it runs out of time', () => {
     expect(
       shrink(
         [1, 2, 3],

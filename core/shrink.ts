@@ -1,14 +1,15 @@
-/** Delta debugging (Zeller & Hildebrandt, Simplifying and Isolating Failure-Inducing Input, IEEE TSE 28(2), 2002), by leaving parts out. */
+/** Delta debugging by removal (Zeller & Hildebrandt, Simplifying and Isolating Failure-Inducing Input, IEEE TSE 28(2), 2002). */
 
+/** A half-open range of indexes. */
 export interface Run {
   readonly from: number
-  /** The first after the run. */
   readonly to: number
 }
 
 /**
- * The runs to leave out of so many units, one after the other: half of them, then ever fewer, at last single ones until none can be left
- * out. From the end on, so that what is kept keeps its meaning. `next` takes how many units there are now.
+ * Yields the ranges to try removing from `count` units. The size starts at half and halves after each pass, and single units are tried
+ * until a pass removes none. Each pass goes backwards, so a removal does not shift the units still to be tried. Pass the current number of
+ * units to `next`.
  */
 export function* runsToLeaveOut(count: number): Generator<Run, void, number> {
   let left = count
@@ -23,11 +24,17 @@ export function* runsToLeaveOut(count: number): Generator<Run, void, number> {
 
 export interface Shrunk<T> {
   readonly kept: readonly T[]
-  /** Whether no single one can be left out; else there was no time to tell. */
+  /** Whether removing any single unit makes the failure disappear. False if time ran out before that was established. */
   readonly isMinimal: boolean
 }
 
-/** @param isStillWrong of all units it is true */
+/**
+ * Removes as many units as possible while the failure persists.
+ * @param stillFails must be true for the full list
+ *
+ * @example
+ * shrink([1, 2, 3, 4], (units) => units.includes(3), () => true) // { kept: [3], isMinimal: true }
+ */
 export function shrink<T>(units: readonly T[], isStillWrong: (kept: readonly T[]) => boolean, hasTime: () => boolean): Shrunk<T> {
   let kept = units
   const runs = runsToLeaveOut(kept.length)

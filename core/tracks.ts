@@ -1,25 +1,26 @@
-/** Operations in time, as pictures of them in columns and in pixels need them: in tracks of bars that do not overlap, with ranked events. */
+/** Lays out operations on a timeline, for both text and graphical diagrams. */
 
 interface Timed {
   readonly process: number | string
-  /** Positions in a history; null or `Infinity`: it never returned. */
+  /** The positions of the call and return in the history. `return` is null or `Infinity` if the operation never returned. */
   readonly call: number
   readonly return: number | null
 }
 
-/** A process has one, unless its own operations overlap. */
+/** A lane of non-overlapping operations. A process has several only if its own operations overlap. */
 export interface Track {
   readonly process: number | string
-  /** In the order of first calls; further tracks of a process stand next to its first. */
+  /** Sort key. Processes are ordered by first call, and a process's extra tracks directly follow its first. */
   readonly position: number
-  /** When its last operation returns. */
+  /** The position at which the track's last operation returns. */
   free: number
 }
 
+/** An operation with its track and the ranks of its events. */
 export interface Placed<T> {
   readonly item: T
   readonly track: Track
-  /** Ranks of its events among all; `Infinity` for a return that never came. */
+  /** The ranks of the call and return among all events. `return` is `Infinity` if the operation never returned. */
   call: number
   return: number
 }
@@ -29,7 +30,10 @@ export interface RankedEvent<T> {
   readonly isCall: boolean
 }
 
-/** In the order of their calls, and the events in theirs. A call at the position of a return comes first: the two are concurrent. */
+/**
+ * Assigns operations to tracks and ranks their events. Returns the operations in call order and the events in rank order. A call at the
+ * same position as a return comes first, because the two operations are concurrent.
+ */
 export function placedInTime<T extends Timed>(items: readonly T[]): { placed: Placed<T>[]; events: RankedEvent<T>[] } {
   const tracks = new Map<T['process'], Track[]>()
   const placed = items

@@ -6,11 +6,11 @@ import { equal, isList, isRecord, keyOf, showValue, type Value } from './value.t
 
 const values = fc.jsonValue({ maxDepth: 3 }) as fc.Arbitrary<Value>
 
-describe('the key of a value', () => {
-  it('is shared by two values exactly when they are structurally equal', () => {
+describe('the canonical key of a value', () => {
+  it('is equal for two values exactly when they are structurally equal', () => {
     fc.assert(
       fc.property(values, values, (a, b) => {
-        // Zeros of both signs are one integer.
+        // The JSON round trip turns -0 into 0.
         const plain = (value: Value): unknown => JSON.parse(JSON.stringify(value))
         expect(keyOf(a) === keyOf(b)).toBe(isEqual(plain(a), plain(b)))
         expect(equal(a, b)).toBe(keyOf(a) === keyOf(b))
@@ -19,7 +19,7 @@ describe('the key of a value', () => {
     )
   })
 
-  it('does not depend on the order in which a record was written', () => {
+  it('does not depend on property order', () => {
     expect(keyOf({ b: [1], a: { d: 1, c: 2 } })).toBe(keyOf({ a: { c: 2, d: 1 }, b: [1] }))
   })
 
@@ -40,7 +40,7 @@ describe('the key of a value', () => {
     [[], {}, false],
     [0.5, 0.5, true],
     [1e21, 10n ** 21n, true],
-  ])('of %s and %s is the same: %s', (a, b, expected) => {
+  ])('of %s and %s is equal: %s', (a, b, expected) => {
     expect(keyOf(a) === keyOf(b)).toBe(expected)
     expect(equal(a, b)).toBe(expected)
     expect(equal(b, a)).toBe(expected)
@@ -55,7 +55,7 @@ describe('the key of a value', () => {
     [{ at: new Date(0) }, 'value.at is a Date'],
     [() => 1, 'value is a function'],
     [Symbol('s'), 'value is a symbol'],
-  ])('is refused for what is no plain data: %s', (value, message) => {
+  ])('throws for non-plain data: %s', (value, message) => {
     expect(() => keyOf(value)).toThrow(HistoryError)
     expect(() => keyOf(value)).toThrow(message)
   })
@@ -65,7 +65,7 @@ describe('the key of a value', () => {
   })
 })
 
-describe('a shown value', () => {
+describe('showValue', () => {
   it.each<[Value | undefined, string]>([
     [undefined, '?'],
     [null, 'null'],
@@ -80,17 +80,17 @@ describe('a shown value', () => {
     ['', '""'],
     [[1, ['a b']], '[1 ["a b"]]'],
     [{ a: 1, b: [2] }, '{a: 1, b: [2]}'],
-  ])('of %s is %s', (value, text) => {
+  ])('formats %s as %s', (value, text) => {
     expect(showValue(value)).toBe(text)
   })
 
-  it('is shortened to a width', () => {
+  it('truncates the middle to fit a width', () => {
     expect(showValue('/jobs/eu-west/alice', 12)).toBe('"/jobs…lice"')
   })
 })
 
-describe('lists and records', () => {
-  it('are told apart', () => {
+describe('isList and isRecord', () => {
+  it('distinguish lists, records and primitives', () => {
     expect([[1], {}, null, 'a', undefined].map((value) => [isList(value), isRecord(value)])).toEqual([
       [true, false],
       [false, true],

@@ -1,4 +1,4 @@
-/** The values of histories and of specification states: plain data, with integers of any size. */
+/** Values in histories and specification states: plain data, with integers of any size. */
 import { type CanonicalKey, canonicalKeys } from './canonical-key.ts'
 import { HistoryError } from './history-error.ts'
 import { shortened } from './shortened.ts'
@@ -6,7 +6,7 @@ import { shortened } from './shortened.ts'
 export type Value = null | boolean | number | bigint | string | readonly Value[] | { readonly [key: string]: Value }
 
 /**
- * The canonical key of a value. Integers are equal whether they are numbers or bigints.
+ * Returns the canonical key of a value. A number and a bigint with the same value have the same key.
  * @throws HistoryError `not-plain-data`, naming the path inside the value
  */
 export const keyOf: CanonicalKey = canonicalKeys({
@@ -14,20 +14,21 @@ export const keyOf: CanonicalKey = canonicalKeys({
   refuse: (path, what) => new HistoryError('not-plain-data', `${path} is ${what}; histories and specification states hold plain data only`),
 })
 
-/** As `keyOf`, but integers are keys themselves, which spares a million strings; the other keys are strings that are no numbers. */
+/** Returns a `Map` key like `keyOf`, but uses safe integers directly to avoid allocating strings. */
 export function shortKey(value: Value): number | string {
   if (typeof value === 'number' && Number.isSafeInteger(value)) return value === 0 ? 0 : value
   if (typeof value === 'bigint' && value >= Number.MIN_SAFE_INTEGER && value <= Number.MAX_SAFE_INTEGER) return Number(value)
   return keyOf(value)
 }
 
+/** Returns whether two values are structurally equal. */
 export function equal(a: unknown, b: unknown): boolean {
   if (a === b) return true
   if (typeof a !== 'object' && typeof b !== 'object' && typeof a === typeof b) return false
   return keyOf(a) === keyOf(b)
 }
 
-/** A value as people write it: `1`, `"a"`, `[1 2]` as `[1, 2]`; `nil` as `null`; shortened in its middle to `width` characters. */
+/** Formats a value compactly, such as `1`, `word`, `"two words"`, `[1 2]` or `{a: 1}`, truncated to `width`. `undefined` becomes `?`. */
 export function showValue(value: Value | undefined, width = 60): string {
   if (value === undefined) return '?'
   return shortened(shown(value), width)

@@ -1,17 +1,20 @@
-/** Finds the programs of servers, and who may run them. */
+/** Locates server executables, and chooses the user to run them as. */
 import { accessSync, constants, readdirSync, readFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 
 /**
- * A program in the PATH or one of these folders; null where there is none.
- * @param isRight of several with this name, whether it is this one
+ * Returns the path of an executable in PATH or else in `folders`, or `null` if there is none.
+ * @param accept selects among executables with the same name
  */
 export function findProgram(name: string, folders: readonly string[] = [], isRight = (_file: string) => true): string | null {
   const all = [...(process.env['PATH'] ?? '').split(delimiter), ...folders].filter((folder) => folder !== '')
   return all.map((folder) => join(folder, name)).find((file) => isExecutable(file) && isRight(file)) ?? null
 }
 
-/** Folders below one, newest version first: of `/usr/lib/postgresql` those of its versions. */
+/**
+ * Returns the paths of the version-numbered entries of a directory such as `/usr/lib/postgresql`, newest first, or none if it is
+ * unreadable.
+ */
 export function versionsIn(folder: string): readonly string[] {
   try {
     return readdirSync(folder)
@@ -22,7 +25,10 @@ export function versionsIn(folder: string): readonly string[] {
   }
 }
 
-/** Who runs servers that refuse root: the first of these users that there is; null where we are not root. */
+/**
+ * Chooses the user for a server that refuses to run as root: the first of `names`, or else `nobody`, that exists. Returns `null` if this
+ * process is not root or there is no such user.
+ */
 export function unprivileged(...names: readonly string[]): Owner | null {
   if (process.getuid?.() !== 0) return null
   const users = readFileSync('/etc/passwd', 'utf8').split('\n')
@@ -42,7 +48,7 @@ function isExecutable(file: string): boolean {
   }
 }
 
-/** Who runs a server that refuses to be run by root. */
+/** The user and group to run a server as. */
 export interface Owner {
   readonly uid: number
   readonly gid: number

@@ -1,13 +1,9 @@
-/**
- * Ends what a run has started, whatever becomes of the run: a process of its own waits for the end of its input, which comes also when
- * this process is killed, and then kills the servers that are left and removes their folders, and the segments of System V shared memory
- * that servers have noted: of one that was killed nobody else removes them. Ctrl-C does not reach it.
- */
 import { type ChildProcess, spawn } from 'node:child_process'
 
 /**
- * Reads lines: `+ pid 7`, `- pid 7`, `+ folder /tmp/x`, `- folder /tmp/x`, `+ segment /tmp/x/postmaster.pid`. A server leads a group of
- * processes. The seventh line of PostgreSQL's note has the key and the number of its segment.
+ * The reaper's program. Each input line registers (`+`) or releases (`-`) a resource: `+ pid 7`, `- folder /tmp/x`, `+ segment
+ * /tmp/x/postmaster.pid`. A PID stands for its process group. The seventh line of PostgreSQL's `postmaster.pid` holds the key and ID of its
+ * shared memory segment.
  */
 const script = `
 const { execFileSync } = require('node:child_process')
@@ -33,13 +29,18 @@ process.stdin.on('end', () => {
 })
 `
 
+/**
+ * Cleans up the servers that a run started, even if this process is killed. A detached child process, which Ctrl-C does not reach, waits
+ * for its stdin to close. It then kills the registered process groups and removes the registered directories and System V shared memory
+ * segments, which a killed server would leak.
+ */
 export class Guard {
   readonly #child: ChildProcess
 
   constructor() {
     this.#child = spawn(process.execPath, ['-e', script], { stdio: ['pipe', 'ignore', 'ignore'], detached: true, cwd: '/' })
     this.#child.unref()
-    // A guard that is gone must not end the run.
+    // If the reaper has died, the run should still continue.
     this.#child.stdin?.on('error', () => {})
   }
 
@@ -51,7 +52,7 @@ export class Guard {
     this.#child.stdin?.write(`- ${what} ${name}\n`)
   }
 
-  /** Ends the guard; what it still keeps goes with it. */
+  /** Cleans up all resources that are still registered, and resolves when the reaper has exited. */
   end(): Promise<void> {
     return new Promise((resolve) => {
       this.#child.once('exit', () => resolve())

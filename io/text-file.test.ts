@@ -18,21 +18,21 @@ function inPieces(bytes: Uint8Array, at: number): string {
 }
 
 describe('a text file', () => {
-  it.each(files)('in %s is decoded, wherever it is cut', (_, bytes) => {
+  it.each(files)('in %s is decoded correctly wherever the chunks are split', (_, bytes) => {
     expect(decodeText(bytes)).toBe(text)
     for (let at = 0; at <= bytes.length; at++) expect(inPieces(bytes, at), `cut at ${at}`).toBe(text)
   })
 
-  it('may be empty, or as short as its mark', () => {
+  it('may be empty, or contain only a byte-order mark or a line ending', () => {
     for (const bytes of [[], [0x0d], [0xef, 0xbb, 0xbf], [0xff, 0xfe]])
       expect(inPieces(Uint8Array.from(bytes), 1)).toBe(bytes[0] === 0x0d ? '\n' : '')
   })
 
-  it('that was read as a string has the same plain text', () => {
+  it('is normalized the same way when it was read as a string', () => {
     expect(plainText(`\ufeff${text.replaceAll('\n', '\r\n')}`)).toBe(text)
   })
 
-  it('is refused if its bytes are not text', () => {
+  it('is rejected if its bytes are invalid in its encoding', () => {
     expect(() => decodeText(Uint8Array.of(0x61, 0xe9))).toThrow(TypeError)
     expect(new TextFileDecoder().decode(Uint8Array.of(0x61, 0x62, 0xe9, 0x20))).toEqual({ text: 'ab', isWhole: false })
   })

@@ -1,14 +1,14 @@
-/** Text as people save it: UTF-8, or UTF-16 with a byte-order mark; a line ends in \n, \r\n or \r. */
+/** Decodes text files in UTF-8, or in UTF-16 with a byte-order mark, and normalizes \r\n and \r to \n. */
 import { TextDecoder } from 'node:util'
 
-/** The same text without a byte-order mark, every line ending in \n. */
+/** Removes a leading byte-order mark and normalizes line endings to \n. */
 export function plainText(text: string): string {
   return plainLines(text.startsWith('\ufeff') ? text.slice(1) : text)
 }
 
 /**
- * The plain text of a whole file.
- * @throws TypeError for bytes that are not text in the file's encoding
+ * Decodes a whole file and normalizes its line endings.
+ * @throws TypeError if the bytes are invalid in the detected encoding
  */
 export function decodeText(bytes: Uint8Array): string {
   return plainLines(new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes))
@@ -16,20 +16,20 @@ export function decodeText(bytes: Uint8Array): string {
 
 export interface DecodedPiece {
   readonly text: string
-  /** False if bytes follow that are not text in the file's encoding. */
+  /** False if the chunk contains invalid bytes. `text` then holds only the part before them. */
   readonly isWhole: boolean
 }
 
-/** Decodes a file piece by piece; the pieces may be cut anywhere. */
+/** Decodes a file incrementally. Chunks may be split at any byte. */
 export class TextFileDecoder {
   /** Detected from the first bytes. */
   encoding: Encoding = 'utf-8'
   #decoder: TextDecoder | null = null
   #first: Uint8Array = new Uint8Array()
-  /** A \r at the end of a piece waits here, because \n may follow. */
+  /** A trailing \r, held back because the next chunk may start with \n. */
   #held = ''
 
-  /** @param bytes `undefined` after the last piece */
+  /** @param bytes the next chunk, or `undefined` at the end of the file */
   decode(bytes: Uint8Array | undefined): DecodedPiece {
     const isLast = bytes === undefined
     let piece = bytes

@@ -1,10 +1,10 @@
-/** Writes files that are there whole or not at all. */
 import { randomUUID } from 'node:crypto'
 import { closeSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 
 /**
- * A reader never sees half of the file, and after a failure, or a signal that ends the process, nothing is left.
+ * Writes a file through a temporary file and a rename, so that readers never see partial contents. No temporary file is left behind after
+ * an error, SIGINT, SIGTERM or SIGHUP.
  * @param flush makes the write durable: a power failure leaves the old file or the new one, and the new one once this function has returned
  */
 export function writeFileAtomically(path: string, text: string, { flush = false }: { readonly flush?: boolean } = {}): void {
@@ -39,11 +39,11 @@ const endings = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
 let writes = 0
 
-/** A signal waits until the event loop has looked for signals; then it does what it would have done. */
+/** Catches termination signals until the event loop has polled for them after the synchronous write, then lets them take effect. */
 function delaySignals(): void {
   if (writes === 0) for (const signal of endings) process.on(signal, resume)
   writes += 1
-  // The first turn may end before the loop looks.
+  // Wait two turns, since the first may end before the loop polls for signals.
   setImmediate(() =>
     setImmediate(() => {
       writes -= 1

@@ -1,22 +1,22 @@
-/** Characters as they are seen: how wide they are, and those that would not be seen. Pages use this, too: it needs nothing of Node. */
+/** Display width and escaping of characters. The HTML pages also use this file, so it must not import anything from Node. */
 
-/** They keep the direction of a text to itself. */
+/** Unicode FIRST STRONG ISOLATE. Text between it and `endIsolate` cannot affect the direction of its surroundings. */
 export const isolate = '\u2068'
 export const endIsolate = '\u2069'
 
-/** Control, direction and invisible characters made visible: what a file holds must not drive the reader's terminal. */
+/** Escapes control, bidirectional and invisible characters, so that a file's contents cannot control the user's terminal. */
 export function visible(text: string): string {
   return text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, (character) => `\\u{${(character.codePointAt(0) ?? 0).toString(16)}}`)
 }
 
-/** Columns that a text takes. */
+/** Returns the width of a string in terminal columns. */
 export function textWidth(text: string): number {
   let columns = 0
   for (const character of text) columns += columnsOf(character)
   return columns
 }
 
-/** Cuts a text that is too wide, with an ellipsis. */
+/** Truncates a string to `max` columns, ending with an ellipsis if it was too wide. */
 export function clip(text: string, max: number): string {
   if (textWidth(text) <= max) return text
   let kept = ''
@@ -29,7 +29,7 @@ export function clip(text: string, max: number): string {
   return `${kept}…`
 }
 
-// East Asian wide characters and emoji take two columns; combining marks none.
+// East Asian wide characters and emoji, which take two columns.
 const wide =
   /[\u1100-\u115f\u2e80-\u303e\u3041-\ua4cf\uac00-\ud7a3\uf900-\ufaff\ufe30-\ufe6f\uff00-\uff60\uffe0-\uffe6]|\p{Emoji_Presentation}|[\u{20000}-\u{3fffd}]/u
 const combining = /\p{M}/u

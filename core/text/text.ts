@@ -1,10 +1,10 @@
-/** Text on a terminal: how wide it is, where it may break, and spans that carry a style without being bytes yet. */
+/** Styled terminal text: spans, word wrapping and rendering. */
 import { styleText } from 'node:util'
 import { columnsOf, endIsolate, isolate, textWidth, visible } from './characters.ts'
 
 export { clip, textWidth, visible } from './characters.ts'
 
-// Named here, so that those who use the package need no types of Node.
+// Listed here instead of imported, so that users of the package do not need Node's type definitions.
 type Name = 'bold' | 'dim' | 'inverse' | 'underline' | 'red' | 'green' | 'yellow' | 'blue' | 'magenta' | 'cyan' | 'gray'
 export type Style = Name | Name[]
 
@@ -12,14 +12,17 @@ export interface Span {
   readonly text: string
   readonly style?: Style
 }
-/** A line, or a text that `wrap` makes lines of. */
+/** A line of styled spans, or a paragraph to pass to `wrap`. */
 export type StyledText = readonly Span[]
 
 export function span(text: string, style?: Style): Span {
   return style === undefined ? { text } : { text, style }
 }
 
-/** The bytes for a terminal, or plain text: names and values cannot drive the terminal, nor turn round what stands beside them. */
+/**
+ * Renders a line, with ANSI styles if `colour` is set. Escapes control characters and isolates right-to-left text, so that user data cannot
+ * control the terminal or reorder its surroundings.
+ */
 export function paint(line: StyledText, colour: boolean): string {
   return line
     .map(({ text, style }) => {
@@ -29,14 +32,14 @@ export function paint(line: StyledText, colour: boolean): string {
     .join('')
 }
 
-/** Words of scripts that are written from right to left, such as Arabic and Hebrew, with the spaces between them. */
+/** Matches runs of words in right-to-left scripts, such as Arabic and Hebrew. */
 const rightToLeft =
   /[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc\u{10800}-\u{10fff}\u{1e800}-\u{1efff}]+(?: +[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc\u{10800}-\u{10fff}\u{1e800}-\u{1efff}]+)*/gu
 
-/** A text that keeps its own direction, and changes that of nothing beside it. Left as it is where it has no direction of its own. */
+/** Wraps a string in a Unicode directional isolate if it contains right-to-left text or bidirectional controls. */
 export function isolated(text: string): string {
   if (!/[\u200e\u200f\u061c\u202a-\u202e\u2066-\u2069]/.test(text) && text.search(rightToLeft) < 0) return text
-  // Isolates that the text itself opens or ends must not be taken for this one.
+  // Balance the text's own unmatched isolates, so that they cannot pair with ours.
   let [open, ended] = [0, 0]
   for (const character of text) {
     if (/[\u2066-\u2068]/.test(character)) open++
@@ -46,19 +49,20 @@ export function isolated(text: string): string {
   return `${isolate.repeat(ended + 1)}${text}${endIsolate.repeat(open + 1)}`
 }
 
+/** Returns the width of a line in terminal columns. */
 export function richWidth(line: StyledText): number {
   return line.reduce((columns, { text }) => columns + textWidth(text), 0)
 }
 
 export interface WrapOptions {
   readonly width: number
-  /** In front of every line but the first. */
+  /** Spaces before every line except the first. */
   readonly indent?: number
-  /** What does not fit into so many lines is cut, with an ellipsis. */
+  /** The maximum number of lines. The rest is replaced with an ellipsis. */
   readonly linesMax?: number
 }
 
-/** Breaks a text at its spaces, and in the middle of words that are wider than a line. */
+/** Wraps text at spaces, and splits words that are wider than a line. */
 export function wrap(text: StyledText, { width, indent = 0, linesMax = Number.POSITIVE_INFINITY }: WrapOptions): StyledText[] {
   const lines: Span[][] = [[]]
   let columns = 0
@@ -79,7 +83,7 @@ export function wrap(text: StyledText, { width, indent = 0, linesMax = Number.PO
       if (columns + bare > width && columns > indent && bare <= width - indent) next()
       let rest = token
       while (columns + textWidth(rest.trimEnd()) > width) {
-        // At least one character a line, or it would never end.
+        // Take at least one character per line, to guarantee progress.
         const head = cut(rest, width - columns) || (columns > indent ? '' : (Array.from(rest)[0] ?? ''))
         if (head !== '') put(head, style)
         rest = rest.slice(head.length)
@@ -91,7 +95,7 @@ export function wrap(text: StyledText, { width, indent = 0, linesMax = Number.PO
   return limit(lines, width, linesMax)
 }
 
-/** Texts beside each other, as many on a line as fit. */
+/** Joins items with `separator`, putting as many on each line as fit. */
 export function packed(texts: readonly StyledText[], width: number, separator: string): StyledText[] {
   const lines: StyledText[] = []
   for (const text of texts) {
@@ -117,12 +121,12 @@ function limit(lines: readonly Span[][], width: number, linesMax: number): Style
   return [...kept.slice(0, -1), [...shortened, span(' …')]]
 }
 
-/** Lines ready to print, each without spaces at its end. */
+/** Renders lines for output, each trimmed and terminated by a newline. */
 export function printed(lines: readonly StyledText[], colour: boolean): string {
   return lines.map((line) => `${paint(trimEnd(line), colour)}\n`).join('')
 }
 
-/** The line without spaces at its end. */
+/** Removes trailing whitespace from a line. */
 export function trimEnd(line: StyledText): StyledText {
   const last = line.at(-1)
   if (last === undefined) return line
@@ -131,7 +135,7 @@ export function trimEnd(line: StyledText): StyledText {
   return text === '' ? trimEnd(line.slice(0, -1)) : [...line.slice(0, -1), span(text, last.style)]
 }
 
-/** The longest beginning of a text that is at most so wide. */
+/** Returns the longest prefix that fits in `width` columns. */
 function cut(text: string, width: number): string {
   let kept = ''
   let columns = 0
