@@ -1,4 +1,4 @@
-/** What a large search takes of the memory. */
+/** Tests the memory use of a large search. */
 import { expect, it, vi } from 'vitest'
 import { cells, check, defineModel, ids } from './index.ts'
 import { CompiledStates } from './wasm/compiled-states.ts'
@@ -6,7 +6,7 @@ import { CompiledStates } from './wasm/compiled-states.ts'
 it.each([
   ['as bits', 22, 1],
   ['as lists', 10, 7],
-])('keeps a state of two words in at most 24 bytes, whenever the index has just grown, with sleep sets %s', (_, count, positions) => {
+])('uses at most 24 bytes per two-word state just after each index resize, with sleep sets %s', (_, count, positions) => {
   const switches = defineModel({
     name: 'switches',
     about: 'Switches that are set in any order, so that most states wait to be expanded, with their sleep sets',
@@ -22,7 +22,7 @@ it.each([
     }),
     properties: (on) => ({ any: on.always('any state will do', () => true) }),
   })
-  // Every size at which the index has grown, in a first search.
+  // A first search records the state counts at which the index grows.
   const sizes: number[] = []
   const { makeRoom } = CompiledStates.prototype
   const spy = vi.spyOn(CompiledStates.prototype, 'makeRoom').mockImplementation(function (this: CompiledStates, count) {

@@ -1,8 +1,7 @@
 /**
- * The compiled loop against the engine in JavaScript: the same states under the same numbers, with the same parents, and the same results in
- * everything.
+ * Compares the WebAssembly search with the JavaScript engine. State IDs, parents and results must be identical.
  *
- * FUZZ_SEED=7 EFFORT=50 npx vitest run checker/compiled.exhaustive.test.ts   looks further.
+ * For a longer run: FUZZ_SEED=7 EFFORT=50 npx vitest run checker/compiled.exhaustive.test.ts
  */
 import { availableParallelism } from 'node:os'
 import fc from 'fast-check'
@@ -31,7 +30,7 @@ import { CompiledStates } from './wasm/compiled-states.ts'
 import { KeptStates } from './wasm/external-set.ts'
 import { tuning } from './wasm/tuning.ts'
 
-// What the engine does to large models only, it does to these at once.
+// Lower the thresholds, so that small models get the optimizations meant for large ones.
 setForFile(parting, { leaves: 1, missesPerReview: 3 })
 setForFile(dividing, { missesPerReview: 2 })
 setForFile(representing, { from: 2, foundByParts: 0, partsPerRead: Infinity })
@@ -49,22 +48,22 @@ const settings = [
   { ...always, roundStates: 1, hasSleepSets: true },
   { ...always, roundStates: 7, hasSleepSets: false },
   { ...always, roundStates: 4096, hasSleepSets: true },
-  // Too little memory for what there is to know, and in the end for the states.
+  // Too little memory for the transition cache, and eventually for the states.
   { ...always, roundStates: 7, hasSleepSets: true, memory: [2 ** 20, 2 ** 20 + 2 ** 17, 2 ** 20 + 2 ** 18] },
   { ...always, from: 20, roundStates: 7, hasSleepSets: true },
-  // Sleep sets that are dropped again and again.
+  // Sleep sets overflow repeatedly.
   { ...always, roundStates: 7, hasSleepSets: true, sleepBytesMin: 64 },
-  // Verdicts that are remembered group by group.
+  // Verdicts are cached per property group.
   { ...always, roundStates: 7, hasSleepSets: true, judgementsMin: 2 },
   { ...byOthers, workers: 2, roundStates: 3, hasSleepSets: true, judgementsMin: 2 },
-  // States that stay in a journal.
+  // States spill to the journal.
   { ...always, roundStates: 3, hasSleepSets: true, windowStates: 1, isLeft: true },
-  // In many memories, and with sleep sets that wait in a queue.
+  // The visited set has many shards, and sleep sets spill too.
   { ...always, roundStates: 3, hasSleepSets: true, windowStates: 1, isLeft: true, partBuckets: 2 ** 12, queuedBytesMin: 16 },
   { ...always, ...byIndex, roundStates: 3, hasSleepSets: true, isLeft: true },
-  // They are there already when the loop takes over.
+  // States have already spilled when WebAssembly takes over.
   { ...always, ...byIndex, from: 20, roundStates: 7, hasSleepSets: true, isLeft: true },
-  // Threads share them until they take too much room.
+  // The search is parallel until the states have to spill.
   { ...together, workers: 2, roundStates: 3, hasSleepSets: true, windowStates: 1, sharedBytesMax: 500, isLeft: true },
   { ...together, workers: 2, roundStates: 3, hasSleepSets: true },
   { ...together, workers: 2, roundStates: 3, hasSleepSets: true, sleepBytesMin: 64 },
@@ -73,8 +72,8 @@ const settings = [
   { ...together, workers: 3, roundStates: 1, hasSleepSets: true, memory: [2 ** 20, 2 ** 20 + 2 ** 17, 2 ** 20 + 2 ** 18] },
 ]
 
-describe('the compiled loop', () => {
-  it.each(settings)('gives the results of the engine in JavaScript: $from, $roundStates, $hasSleepSets, $workers, $isLeft', (setting) => {
+describe('the WebAssembly search', () => {
+  it.each(settings)('gives the same results as JavaScript: $from, $roundStates, $hasSleepSets, $workers, $isLeft', (setting) => {
     const run = (model: Model, set: Setting): unknown => {
       Object.assign(tuning, usual, set)
       try {
@@ -93,27 +92,30 @@ describe('the compiled loop', () => {
     )
   })
 
-  it.each(settings)('numbers states and their parents alike: $from, $roundStates, $hasSleepSets, $workers, $isLeft', (setting) => {
-    const same = (model: Model, statesMax: number): void => {
-      const { isCompiled, ...found } = explored(model, setting, statesMax)
-      expect(found).toEqual(omit(explored(model, inJavaScript, statesMax), 'isCompiled'))
-      // A random search may be over before the loop takes part.
-      if (model === wideModel) expect(isCompiled).toBe(true)
-    }
-    fc.assert(
-      fc.property(randomModel, ({ model }) => {
-        try {
-          program(model)
-          check(model, { maxStates: 200 })
-        } catch {
-          fc.pre(false)
-        }
-        same(model, 200)
-      }),
-      { numRuns: effort(30) },
-    )
-    same(wideModel, 3000)
-  })
+  it.each(settings)(
+    'assigns the same state IDs and parents as JavaScript: $from, $roundStates, $hasSleepSets, $workers, $isLeft',
+    (setting) => {
+      const same = (model: Model, statesMax: number): void => {
+        const { isCompiled, ...found } = explored(model, setting, statesMax)
+        expect(found).toEqual(omit(explored(model, inJavaScript, statesMax), 'isCompiled'))
+        // The search of a random model may end before WebAssembly takes over.
+        if (model === wideModel) expect(isCompiled).toBe(true)
+      }
+      fc.assert(
+        fc.property(randomModel, ({ model }) => {
+          try {
+            program(model)
+            check(model, { maxStates: 200 })
+          } catch {
+            fc.pre(false)
+          }
+          same(model, 200)
+        }),
+        { numRuns: effort(30) },
+      )
+      same(wideModel, 3000)
+    },
+  )
 })
 
 function withoutCosts(result: CheckResult): object {
@@ -122,7 +124,7 @@ function withoutCosts(result: CheckResult): object {
 
 type Setting = Partial<typeof tuning> & { readonly workers?: number; readonly isLeft?: boolean }
 
-/** With enough states for threads to be up before the end. */
+/** A model with enough states for the workers to start before the search ends. */
 const counters = defineModel({
   name: 'counters',
   about: 'Counters that go up, and begin again while another is at its end',
@@ -150,7 +152,7 @@ const counters = defineModel({
 
 const mebibyte = 2 ** 20
 
-/** The states of a round have more successors than it has room for. */
+/** A model whose successors overflow a round's workspace. */
 const dials = defineModel({
   name: 'dials',
   about: 'Dials that can be turned to anything, and a secret that opens a safe',
@@ -176,7 +178,7 @@ it.each([
   ['dials', dials, {}],
   ['dials, with many violations', dials, { maxViolations: 100 }],
   ['dials, for a witness', dials, { witness: 'near' }],
-])('ends where one thread does, with the same counts: %s', (_, model, options) => {
+])('a parallel search stops at the same point, with the same counts, as a sequential one: %s', (_, model, options) => {
   const run = (setting: Setting): unknown => {
     Object.assign(tuning, usual, setting)
     return withoutCosts(check(model, { ...options, workers: setting.workers ?? 1 }))
@@ -193,17 +195,17 @@ it.each([
   ['sleep sets that are dropped', { ...together, workers: 2, sleepBytesMin: 64 }, true],
   ['a memory that grows', { ...together, workers: 2, memory: [mebibyte, 1.5 * mebibyte, 4 * mebibyte] }, true],
   ['a memory that ends, and gives the states back', { ...always, memory: [mebibyte, 1.25 * mebibyte] }, false],
-])('explores counters alike with %s', (_, setting, isCompiled) => {
+])('finds the same states and parents as JavaScript with %s', (_, setting, isCompiled) => {
   const found = explored(counters, setting, 100_000)
   const expected = explored(counters, inJavaScript, 100_000)
   expect(found.isCompiled).toBe(isCompiled)
   expect(found.parents.length).toBeGreaterThan(50_000)
-  // Compared as text: telling so many arrays apart takes long.
+  // Compare as strings, because deep equality is slow on this many arrays.
   expect(JSON.stringify(found.parents) === JSON.stringify(expected.parents)).toBe(true)
   expect(JSON.stringify(found.states) === JSON.stringify(expected.states)).toBe(true)
 })
 
-/** All is known of it after a few levels, as of most large models. Only then are many rounds reported at once. */
+/** A model that is fully cached after a few levels, like most large ones. Only then are rounds reported in batches. */
 const sliders = defineModel({
   name: 'sliders',
   about: 'Sliders that move independently',
@@ -220,18 +222,18 @@ const sliders = defineModel({
   properties: (on) => ({ low: on.always('the first slider stops at 3', (s) => s.slider[0] <= 3) }),
 })
 
-it('gives states their parents where threads need not ask the model', () => {
+it('records the correct parents when fully cached rounds are reported in batches', () => {
   const { parents } = explored(sliders, { ...byOthers, workers: 2 }, 100_000)
   expect(parents.length).toBeGreaterThan(100_000)
   expect(parents.join() === explored(sliders, inJavaScript, 100_000).parents.join()).toBe(true)
 })
 
-it('gives them where the sleep sets of a level wait in several pieces', () => {
+it("records the correct parents when a level's sleep sets spill in several chunks", () => {
   const { parents } = explored(sliders, { ...always, isLeft: true, queuedBytesMin: 1 }, 200_000)
   expect(parents.join() === explored(sliders, inJavaScript, 200_000).parents.join()).toBe(true)
 })
 
-it('finds all states again in an index that threads have made in several batches', () => {
+it('finds every state in an index that was rebuilt in several parallel batches', () => {
   Object.assign(tuning, together, { partitionsEach: 1 })
   const made = vi.spyOn(CompiledStates, 'of')
   expect(check(sliders, { workers: 2 })).toMatchObject({ distinct: 4 ** 9, workers: 2 })
@@ -245,7 +247,7 @@ it('finds all states again in an index that threads have made in several batches
   expect(lost.length).toBe(0)
 })
 
-/** On every level, the model has to be asked about states that follow each other. */
+/** A model in which runs of consecutive states miss the cache on every level. */
 const gears = (isBroken = false) =>
   defineModel({
     name: 'gears',
@@ -273,20 +275,20 @@ const gears = (isBroken = false) =>
 describe.each([
   { ...byOthers, workers: 2, roundStates: 4 },
   { ...together, workers: 3, roundStates: 8 },
-])('rounds that are tried again, with $workers workers', (setting) => {
-  it('find the same states', () => {
+])('retried rounds, with $workers workers', (setting) => {
+  it('find the same states as JavaScript', () => {
     const found = explored(gears(), setting, 100_000)
     expect(found.states.length).toBeGreaterThan(50_000)
     expect(JSON.stringify(found) === JSON.stringify({ ...explored(gears(), inJavaScript, 100_000), isCompiled: true })).toBe(true)
   })
 
-  it('end with the error of the model', () => {
+  it('propagate an error thrown by the model', () => {
     Object.assign(tuning, usual, setting)
     expect(() => check(gears(true), { workers: setting.workers })).toThrow('the lever broke')
   })
 })
 
-it('leaves states in which a word has all its bits set to the first thread', () => {
+it('leaves states with an all-ones word to the coordinator', () => {
   const flags = defineModel({
     name: 'flags',
     about: 'Flags that fill two words, and are raised in order but for the last ones',
@@ -313,7 +315,7 @@ it('leaves states in which a word has all its bits set to the first thread', () 
   expect(found).toEqual({ ...explored(flags, inJavaScript, 10_000), isCompiled: true })
 })
 
-it('goes on with the sleep sets of many outcomes where states are packed anew', () => {
+it('keeps list-based sleep sets valid when the state layout is widened', () => {
   const late = defineModel({
     name: 'late',
     about: 'Two steps that do not commute, many others, and a slot that needs more bits late',
@@ -362,7 +364,7 @@ it('goes on with the sleep sets of many outcomes where states are packed anew', 
   expect(withoutCosts(found)).toEqual(withoutCosts(check(late)))
 })
 
-/** No two states agree on all that its properties read. */
+/** A model in which no two states agree on the combined read set of the properties. */
 const odometer = defineModel({
   name: 'odometer',
   about: 'Wheels that turn by themselves',
@@ -383,34 +385,31 @@ const odometer = defineModel({
   }),
 })
 
-it.each([always, { ...byOthers, workers: 3 }])(
-  'judges properties group by group where together they read too much: $workers',
-  (setting) => {
-    const run = (set: Setting): unknown => {
-      Object.assign(tuning, usual, set, { judgementsMin: 20 })
-      return withoutCosts(check(odometer, { maxViolations: Number.POSITIVE_INFINITY, workers: set.workers ?? 1 }))
-    }
-    const byGroups = vi.spyOn(Judge.prototype, 'verdictFrom')
-    expect(run(setting)).toEqual(run(inJavaScript))
-    expect(new Set(byGroups.mock.calls.map(([place]) => place)).size).toBeGreaterThan(1)
-    byGroups.mockRestore()
-  },
-)
+it.each([always, { ...byOthers, workers: 3 }])('caches verdicts per group when the combined read set is too large: $workers', (setting) => {
+  const run = (set: Setting): unknown => {
+    Object.assign(tuning, usual, set, { judgementsMin: 20 })
+    return withoutCosts(check(odometer, { maxViolations: Number.POSITIVE_INFINITY, workers: set.workers ?? 1 }))
+  }
+  const byGroups = vi.spyOn(Judge.prototype, 'verdictFrom')
+  expect(run(setting)).toEqual(run(inJavaScript))
+  expect(new Set(byGroups.mock.calls.map(([place]) => place)).size).toBeGreaterThan(1)
+  byGroups.mockRestore()
+})
 
-it('has fewer workers where they would take much of the memory', () => {
+it('limits the number of workers by the memory budget', () => {
   Object.assign(tuning, together)
   const memoryBytes = 2 ** 27 * Math.ceil(process.memoryUsage.rss() / 2 ** 27 + 2)
   expect(check(counters, { workers: 64, memoryBytes, maxStates: 2000 }).workers).toBe(memoryBytes / 2 ** 27)
 })
 
-it('has no more workers than cores', () => {
+it('limits the number of workers to the number of cores', () => {
   Object.assign(tuning, together, { threadsMax: usual.threadsMax })
   expect(check(counters, { workers: 1000, maxStates: 2000 }).workers).toBeLessThanOrEqual(availableParallelism())
 })
 
 interface Explored {
   readonly isCompiled: boolean
-  /** Every state's parent and values. */
+  /** The parent ID of each state. */
   readonly parents: readonly number[]
   readonly states: readonly (readonly unknown[])[]
 }

@@ -1,7 +1,8 @@
 /**
- * Numbers that others published, or that their tools count: distinct states, successors, levels, terminal states, in how
- * many states a property holds, and the level at which a violation or a witness is found first. Sources: the TLA+
- * Examples and TLC's counts of them, Stateright's examples and tests, Gray & Lamport's TwoPhase.
+ * Compares our results with published counts, and with those of other tools: distinct states, successors, levels, terminal states, the
+ * states in which a property holds, and the depth of the first violation or witness.
+ *
+ * Sources: the TLA+ Examples as counted by TLC, Stateright's examples and tests, and Gray & Lamport's TwoPhase.
  */
 import { describe, expect, it } from 'vitest'
 import { isThorough } from '../core/testing/effort.ts'
@@ -21,7 +22,7 @@ import { singleCopyRegister } from './testing/ports/single-copy-register.ts'
 import { twoPhase } from './testing/ports/two-phase.ts'
 import { countHolding, countSpace } from './testing/state-counts.ts'
 
-/** Larger ones are counted by `npm run test:nightly`. */
+/** Larger state spaces run only in `npm run test:nightly`. */
 const statesMax = isThorough ? Number.POSITIVE_INFINITY : 40_000
 
 type Constants = Readonly<Record<string, number | string | boolean>>
@@ -29,12 +30,12 @@ type Constants = Readonly<Record<string, number | string | boolean>>
 interface Counts {
   readonly distinct: number
   readonly generated: number
-  /** Levels, or the new states in each. */
+  /** The number of levels, or the space-separated number of new states in each. */
   readonly depth: number | string
   readonly terminal?: number
-  /** In how many states a property holds. */
+  /** The number of states in which each property holds. */
   readonly holds?: Readonly<Record<string, number>>
-  /** The level of the first violation, or of the first witness; `null` where there is none. */
+  /** The level of each property's first violation or witness, or `null` if there is none. */
   readonly first?: Readonly<Record<string, number | null>>
 }
 
@@ -109,7 +110,7 @@ describe('two-phase commit has the published states, successors and levels', () 
 
   const counted = rows.filter(([rms]) => (distinct[rms - 1] as number) <= statesMax)
   it.each(counted.map(([rms, , , selfLoops]) => [selfLoops, rms] as const))(
-    '%i successors equal their source, with %i resource managers',
+    'has %i self-loops with %i resource managers',
     (selfLoops, resourceManagers) => {
       const [all, changing] = [true, false].map((kept) => countSpace(twoPhase, { constants: { resourceManagers, selfLoops: kept } }))
       expect(changing?.distinct).toBe(all?.distinct)
@@ -129,7 +130,7 @@ describe('increment loses updates as published', () => {
   ])
 })
 
-describe('increment under a lock loses none', () => {
+describe('increment under a lock loses no updates', () => {
   const safe = { first: { fin: null, mutex: null } }
   publishes(incrementLock, [
     [{ threads: 1 }, { ...row(5, 5, 5, 1), ...safe }],
@@ -143,11 +144,11 @@ describe('increment under a lock loses none', () => {
 
 describe('puzzles are solved as published', () => {
   publishes(dieHard, [[{}, { ...row(16, 97, 8, 0), holds: { measured: 2 }, first: { measured: 7 } }]])
-  // TLC generates 283, as it counts the ways in which a bank is safe.
+  // TLC generates 283 successors, because it counts each way in which a bank can be safe.
   publishes(missionariesAndCannibals, [[{}, { ...row(64, 253, 13), first: { solved: 12 } }]])
 })
 
-describe('Chang and Roberts elect as published', () => {
+describe('Chang-Roberts leader election matches the published counts', () => {
   publishes(changRoberts, [
     [{ nodes: 2 }, { ...row(25, 31, 6, 4), first: { correct: null } }],
     [{ nodes: 3 }, { ...row(137, 227, 10, 8), first: { correct: null } }],
@@ -159,7 +160,7 @@ describe('Chang and Roberts elect as published', () => {
 })
 
 describe('EWD840 detects termination as published', () => {
-  // TLC generates more, as it counts the reasons for which a token may pass.
+  // TLC generates more successors, because it counts each disjunct that lets the token pass.
   publishes(ewd840, [
     [{ nodes: 2 }, { ...row(54, 186, 6), first: { detection: null } }],
     [{ nodes: 3 }, { ...row(302, 1_817, 9), first: { detection: null } }],
@@ -169,14 +170,14 @@ describe('EWD840 detects termination as published', () => {
   ])
 })
 
-describe('Paxos in TLA+ chooses as published', () => {
+describe('the TLA+ Paxos specification matches the published counts', () => {
   publishes(paxos, [
     [{ maxBallot: 0 }, { ...row(73, 314, 9, 0), first: { agreement: null } }],
     [{ maxBallot: 1 }, { ...row(3_921, 23_563, 17, 0), first: { agreement: null } }],
   ])
 })
 
-describe('the key-value store isolates snapshots as published', () => {
+describe('the key-value store matches the published counts', () => {
   const sizes = (keys: number, values: number, transactions: number): Constants => ({ keys, values, transactions })
   publishes(keyValueStore, [
     [sizes(1, 1, 1), { ...row(8, 21, 7), first: { lifecycle: null } }],
@@ -187,7 +188,7 @@ describe('the key-value store isolates snapshots as published', () => {
   ])
 })
 
-describe('snapshot isolation skews writes as published', () => {
+describe('KVsnap matches the published counts and exhibits write skew', () => {
   publishes(kvSnap, [
     [
       { keys: 1, transactions: 1 },
@@ -215,7 +216,7 @@ function outcome(
   return { holds: { linearizable, valueChosen }, first }
 }
 
-describe('Paxos actors with their whole history decide as published', () => {
+describe('Paxos actors with a recorded history match the published counts', () => {
   const first = { valueChosen: 9 }
   publishes(paxosActors, [
     [actors(1, 3, 'unordered'), { ...row(265, 482, 14, 20), ...outcome(265, 40, { ...first, linearizable: null }) }],
@@ -227,13 +228,13 @@ describe('Paxos actors with their whole history decide as published', () => {
       },
     ],
     [actors(1, 3, 'ordered'), { ...row(237, 512, 15, 8), ...outcome(237, 24, { ...first, linearizable: null }) }],
-    // Not a fault of Paxos: what is recorded is that some answer arrived, be it to an older request.
+    // This violation is not a bug in Paxos: the history records any response, even one to an older request.
     [actors(2, 3, 'ordered'), { ...row(34_521, 112_970, 25, 250), ...outcome(28_266, 5_297, { ...first, linearizable: 13 }) }],
     [actors(1, 3, 'duplicating'), { ...row(634, 1_783, 15, 0), ...outcome(634, 192, { ...first, linearizable: null }) }],
   ])
 })
 
-describe('ABD register actors with their whole history are linearizable as published', () => {
+describe('ABD register actors match the published counts and are linearizable', () => {
   const first = { valueChosen: 12, linearizable: null }
   publishes(abdRegister, [
     [actors(1, 2, 'unordered'), { ...row(13, 13, 13, 1), ...outcome(13, 1, first) }],
@@ -246,7 +247,7 @@ describe('ABD register actors with their whole history are linearizable as publi
   ])
 })
 
-describe('single-copy register actors with their whole history fail with two servers as published', () => {
+describe('single-copy register actors match the published counts and are not linearizable with two servers', () => {
   const either = ['unordered', 'ordered'].flatMap((network): Row[] => [
     [actors(1, 1, network), { ...row(5, 5, 5, 1), ...outcome(5, 1, { linearizable: null }) }],
     [actors(2, 1, network), { ...row(93, 121, 9, 12), ...outcome(93, 42, { linearizable: null }) }],

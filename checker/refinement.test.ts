@@ -25,7 +25,7 @@ const lock = defineModel({
   properties: () => ({}),
 })
 
-/** A queue of clients: who is in front has the lock. */
+/** A queue of clients, in which the client at the front holds the lock once it is served. */
 function queue(start: readonly number[] = [], bug: boolean = false): Model {
   return defineModel({
     name: 'queue',
@@ -56,22 +56,22 @@ function queue(start: readonly number[] = [], bug: boolean = false): Model {
 }
 
 describe('a refinement', () => {
-  it('holds where every step is one of the other model, or changes nothing there', () => {
+  it('holds when every step maps to a step of the abstract model or to a stutter', () => {
     expect(check(queue())).toMatchObject({ verdict: 'holds', properties: { refines: { verdict: 'holds' } } })
   })
 
-  it('names the step that has no counterpart', () => {
+  it('reports the step that has no abstract counterpart', () => {
     const { trace, message } = check(queue([], true)).properties['refines'] ?? {}
     expect(message).toBe('no step of lock leads from holder 0, waiting [1] to holder 1, waiting []')
     expect(trace?.steps.at(-1)?.action).toBe('leave')
   })
 
-  it('is refused where the model starts as the other one does not', () => {
+  it('is rejected when an initial state does not map to an abstract initial state', () => {
     expect(() => check(queue([1]))).toThrow('property refines of model queue: lock does not start with holder null, waiting [1]')
   })
 })
 
-/** Takes one of two equal jobs, and receives a message. */
+/** A model that takes one of two equal jobs and receives a message. */
 function worker(workers: number, actions: readonly string[] = ['take', 'receive'], refined?: Model): Model {
   return defineModel({
     name: refined ? 'worker' : 'work',
@@ -96,7 +96,7 @@ function worker(workers: number, actions: readonly string[] = ['take', 'receive'
   })
 }
 
-it('takes the constants of the other model from this one, and refuses a property of its name, or none', () => {
+it('passes constants to the abstract model, and rejects a property named `refines` or missing properties', () => {
   const counter = defineModel({
     name: 'counter',
     about: '',
@@ -134,20 +134,20 @@ it.each([
   [{ model: lock, view: () => undefined }, 'the view of lock returned undefined; return its slots, as in (s) => ({ ... })'],
   [{ model: lock, view: () => ({ holdr: null, waiting: [] }) }, 'the view of lock has no holder, but holdr; rename that to holder'],
   [{ model: lock, view: () => ({ holder: null, waiting: 3 }) }, 'the view of lock has a number for waiting; give a list of its elements'],
-])('says what is wrong with what a model refines: %j', (refines, message) => {
+])('explains an invalid `refines`: %j', (refines, message) => {
   const spec = { name: 'mine', about: '', state: () => ({}), actions: () => ({}), properties: () => ({}), refines }
   expect(() => check(defineModel(spec as never))).toThrow(message)
 })
 
-describe('slots that a view gives as they are', () => {
-  it('are read with all equal elements of a bag, and with the messages of a network', () => {
+describe('slots that a view passes through unchanged', () => {
+  it('keep the duplicate elements of a bag and the messages of a network', () => {
     const messageOf = (left: readonly string[]) => check(worker(1, undefined, worker(1, left))).properties['refines']?.message
     expect(messageOf(['take', 'receive'])).toBeNull()
     expect(messageOf(['receive'])).toBe('no step of work leads from jobs[0] ["job","job"] to jobs[0] ["job"]')
     expect(messageOf(['take'])).toBe('no step of work leads from net.inbox[1] [{"from":0,"message":"hello"}] to net.inbox[1] []')
   })
 
-  it('are refused where there are more of them than the other model has', () => {
+  it('are rejected when a family is larger than in the abstract model', () => {
     expect(() => check(worker(2, undefined, worker(1)))).toThrow('the view of work has more of jobs than the 1 that this model has')
   })
 })

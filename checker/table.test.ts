@@ -6,7 +6,7 @@ import { cell } from './language/slots.ts'
 import { judgeTable, judgingTable, type TableCell } from './table.ts'
 import { requireTables } from './table-plan.ts'
 
-/** Counts to `end`, by steps of one or, with the bug, of two. */
+/** A model that counts to `end` in steps of one, or of two with the bug. */
 function counting(tables: Readonly<Record<string, Partial<Table>>>): Model {
   return defineModel({
     name: 'm',
@@ -44,7 +44,7 @@ const table: Table = {
 const words = (cells: readonly TableCell[]): (string | null)[] => cells.map(({ word }) => word)
 
 describe('the cells of a table', () => {
-  it('are checked with the constants and the bugs of their rows, those of a bug included', () => {
+  it("are checked with their row's constants and bugs, including the constants of a bug", () => {
     const { verdict, cells, rows, columns } = judgeTable(counting({ t: table }), 't')
     expect(verdict).toBe('holds')
     expect(words(cells)).toEqual(['holds', 'no', 'violated', 'no', 'violated', 'no'])
@@ -54,7 +54,7 @@ describe('the cells of a table', () => {
     expect(columns[0]).toEqual({ name: 'small', property: 'small', sentence: 'n is less than 5' })
   })
 
-  it('are shown where nothing is expected of their row, but never hold', () => {
+  it('are computed for a row without expectations, which makes the table inconclusive', () => {
     const { verdict, cells } = judgeTable(counting({ t: { ...table, expect: { four: ['holds', 'no'] } } }), 't')
     expect(verdict).toBe('inconclusive')
     expect(words(cells)).toEqual(['holds', 'no', 'violated', 'no', 'violated', 'no'])
@@ -67,7 +67,7 @@ describe('the cells of a table', () => {
     expect(() => judgeTable(counting({ t: { about: '' } }), 't')).toThrow('it has no rows, or no columns')
   })
 
-  it('ask properties of every kind', () => {
+  it('can check properties of every kind', () => {
     const kinds: Table = {
       about: '',
       rows: { four: {}, three: { constants: { end: 3 } }, nine: { constants: { end: 9 } } },
@@ -87,7 +87,7 @@ describe('the cells of a table', () => {
     expect([verdict, ...words(cells)]).toEqual(['holds', ...Object.values(kinds.expect).flat()])
   })
 
-  it('share the searches that decide several of them, and are the same as each alone', () => {
+  it('give the same results when they share a search as when checked separately', () => {
     const { cells } = judgeTable(counting({ t: table }), 't')
     const alone = Object.entries(table.columns).map(([name, column], i): Table => {
       const expected = Object.entries(table.expect).map(([row, all]) => [row, [all[i] ?? null]] as const)
@@ -101,7 +101,7 @@ describe('the cells of a table', () => {
     )
   })
 
-  it('differ where the property holds in some variants only', () => {
+  it('have the verdict `differs` when the property holds in only some variants', () => {
     const [column] = [
       {
         property: 'small',
@@ -117,7 +117,7 @@ describe('the cells of a table', () => {
     ])
   })
 
-  it('are left out where they do not apply', () => {
+  it('are skipped when their expectation is null', () => {
     const gaps = {
       ...table,
       rows: { four: {} },
@@ -129,14 +129,14 @@ describe('the cells of a table', () => {
     expect(judgeTable(counting({ empty }), 'empty')).toMatchObject({ verdict: 'inconclusive', cells: [] })
   })
 
-  it('that do not say what is expected make the table violated', () => {
+  it('make the table violated when they contradict the expectation', () => {
     const wrong = { ...table, expect: { ...table.expect, four: ['violated', 'no'] } }
     const { verdict, cells } = judgeTable(counting({ wrong }), 'wrong')
     expect(verdict).toBe('violated')
     expect(cells[0]).toMatchObject({ row: 'four', column: 'small', expected: 'violated', word: 'holds' })
   })
 
-  it('that reach a limit say nothing, unless it is certain already', () => {
+  it('are inconclusive at a limit, unless a violation was already found', () => {
     const limited = judgeTable(counting({ t: table }), 't', { maxStates: 4 })
     expect(limited.verdict).toBe('inconclusive')
     expect(words(limited.cells)).toEqual([null, 'no', null, 'no', 'violated', 'no'])
@@ -145,7 +145,7 @@ describe('the cells of a table', () => {
     expect(judgeTable(counting({ wrong }), 'wrong', { maxStates: 4 }).verdict).toBe('violated')
   })
 
-  it('share a limit on time, and end when they are interrupted', () => {
+  it('share one time limit, and stop when interrupted', () => {
     const long: Table = {
       ...table,
       rows: { a: { constants: { end: 100_000 } }, b: {} },
@@ -161,7 +161,7 @@ describe('the cells of a table', () => {
     expect(new Set(interrupted.cells.flatMap(({ checks }) => checks.map(({ limit }) => limit)))).toEqual(new Set(['interrupted']))
   })
 
-  it('are told while they are judged', () => {
+  it('report progress while they are checked', () => {
     const long = {
       ...table,
       rows: { a: {}, b: { constants: { end: 100_000 } } },
@@ -176,7 +176,7 @@ describe('the cells of a table', () => {
   })
 })
 
-describe('a table that does not fit its model is refused', () => {
+describe('an invalid table is rejected', () => {
   const refusal = (broken: Partial<Table>): string => {
     try {
       requireTables(counting({ t: { ...table, ...broken } }))
@@ -230,11 +230,11 @@ describe('a table that does not fit its model is refused', () => {
       { columns: { ...table.columns, small: { property: 'small', words: { holds: 'yes', violated: 'yes' } } } },
       'bad-model: table t of model m: column "small" uses the same word for different verdicts',
     ],
-  ])('for lack of %s', (_, broken, message) => {
+  ])('when it lacks %s', (_, broken, message) => {
     expect(refusal(broken)).toBe(message)
   })
 
-  it('as is a name that there is none of', () => {
+  it('when its name is unknown', () => {
     expect(() => judgeTable(counting({ verdicts: table }), 'verdict')).toThrow('model m: unknown table "verdict"; did you mean "verdicts"?')
     expect(() => judgeTable(counting({}), 'toString')).toThrow('model m: unknown table "toString"; none are declared')
   })

@@ -23,7 +23,7 @@ function counting(options: CheckOptions): CheckResult {
   return check(model, options)
 }
 
-it.each(['bfs', 'dfs', 'random'] as const)('a search for a witness ends with the first one: %s', (strategy) => {
+it.each(['bfs', 'dfs', 'random'] as const)('a witness search stops at the first witness: %s', (strategy) => {
   const { verdict, distinct, properties, violations } = counting({ strategy, witness: 'three' })
   expect(verdict).toBe('holds')
   expect(distinct).toBeLessThan(10)
@@ -32,11 +32,11 @@ it.each(['bfs', 'dfs', 'random'] as const)('a search for a witness ends with the
   expect(properties['three']?.trace?.steps).toHaveLength(3)
 })
 
-it('a witness that does not exist is looked for everywhere', () => {
+it('a witness search explores the whole space when there is no witness', () => {
   expect(counting({ witness: 'never' })).toMatchObject({ verdict: 'violated', distinct: 101 })
 })
 
-it('only a property that is true sometimes has a witness', () => {
+it('a witness search is rejected unless it names exactly one `sometimes` property', () => {
   expect(() => counting({ witness: 'small' })).toThrow(
     'property small of model counting has no witness; only properties made with on.sometimes have',
   )

@@ -24,7 +24,7 @@ process.stdin.on('end', () => {
   } catch {}
   const remove = () => of('folder ').forEach((folder) => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }))
   remove()
-  // What the last processes wrote while they ended.
+  // Remove again in case a dying process wrote more files.
   if (of('pid ').length > 0) setTimeout(remove, 500)
 })
 `

@@ -68,7 +68,7 @@ const looks: Record<string, Reader> = {
   nullish: (v) => v == null,
   truthy: (v) => Boolean(v),
   isArray: (v) => Array.isArray(v),
-  // biome-ignore lint/suspicious/useIsArray: the very look that is tested
+  // biome-ignore lint/suspicious/useIsArray: this is the expression under test
   instanceofArray: (v) => v instanceof Array,
   instanceofObject: (v) => v instanceof Object,
   json: text,
@@ -123,7 +123,7 @@ const looks: Record<string, Reader> = {
   some: (v) => arrayOr(v, (l) => l.some((x) => x === null)),
   every: (v) => arrayOr(v, (l) => l.every((x) => isObject(x))),
   find: (v) => arrayOr(v, (l) => kind(l.find((x) => isObject(x)))),
-  // biome-ignore lint/complexity/useIndexOf: the very look that is tested
+  // biome-ignore lint/complexity/useIndexOf: this is the expression under test
   findLastIndex: (v) => arrayOr(v, (l) => l.findLastIndex((x) => x === 0)),
   filter: (v) => arrayOr(v, (l) => l.filter((x) => typeof x === 'number').length),
   forOf: (v) =>

@@ -1,6 +1,6 @@
 /**
- * The states that an engine visits, seen from outside: a property that reads everything has to run at least once in
- * every distinct state, however much the engine remembers. They are keyed as the reference explorer keys its states.
+ * Observes which states the engine visits through the public API. A property that reads the whole state has to run in every distinct state,
+ * despite memoization. The keys match those of the reference explorer.
  */
 import { canonicalKey, type Json } from '../../core/json.ts'
 import type { Model } from '../language/model.ts'
@@ -8,7 +8,7 @@ import { propertyBuilder } from '../language/properties.ts'
 import type { CompositeSlot, FamilySlot, Slot } from '../language/slots.ts'
 import type { Layout } from '../language/state.ts'
 
-/** The same model, with one property only, which adds the key of each state that it is shown to `seen`. */
+/** Returns the model with its properties replaced by one that adds each state's key to `seen`. */
 export function observing(model: Model, seen: Set<string>): Model {
   const properties: Model['spec']['properties'] = (_on, c, bug) => {
     const layout = model.spec.state(c, bug)
@@ -22,7 +22,7 @@ export function observing(model: Model, seen: Set<string>): Model {
   return { ...model, spec: { ...model.spec, properties } }
 }
 
-/** One value per flat slot, in the order of the layout. */
+/** Returns one value per flat slot, in layout order. */
 function valuesOf(layout: Layout, state: object): Json[] {
   return Object.entries(layout).flatMap(([name, slot]) => slotValues(slot, (state as Record<string, unknown>)[name]))
 }

@@ -1,11 +1,12 @@
 /**
- * Ordinary JavaScript over a value `x`, for comparing the state with plain data. `copy` is an equal plain value, `s` the whole state, and `item` a new
- * element. Lists and sets hold numbers or records with an `id`; `key` returns the number or the id.
+ * JavaScript expressions over a value `x`, for checking that state proxies behave like plain data. `copy` is an equal plain value, `s` is
+ * the whole state, and `item` is a new element. Lists and sets hold numbers or records with an `id`, and `key` returns the number or the
+ * `id`.
  */
 
 const lines = (text: string): string[] => text.trim().split('\n')
 
-/** For any array, record or set. */
+/** Expressions that read any array, record or set. */
 export const anyReads: readonly string[] = lines(`
 x
 x === x
@@ -122,7 +123,7 @@ produce(x, (draft) => { draft.add(item) })
 `),
 ]
 
-/** Changes of an array, as expressions. */
+/** Expressions that mutate an array. */
 export const listWrites: readonly string[] = lines(`
 x.push(item)
 x.push(item, item)

@@ -1,4 +1,4 @@
-/** Small models on which an engine is easily wrong, as ours was on most of them; each is named after what it does. */
+/** Small regression models, most of which once exposed a bug in the engine. Each key describes what the model does. */
 import { anyOf, bag, cell, cells, defineModel, fifo, ids, type Model } from '../index.ts'
 
 interface Row {

@@ -1,6 +1,6 @@
 /**
- * Random fragments of model code, as text: text keeps a failing model readable, as it prints as a model that can be pasted
- * into a file. `$e` and `$x` stand for the `each` and `over` arguments as numbers, `$X` for the latter as it is.
+ * Generators of model source fragments. Models are generated as text, so that a failing one can be pasted into a file. `$e` and `$x` are
+ * placeholders for the `each` and `over` arguments converted to numbers, and `$X` for the unconverted `over` argument.
  */
 import fc from 'fast-check'
 
@@ -26,7 +26,7 @@ export const slotNames = [
 ] as const
 export type SlotName = (typeof slotNames)[number]
 
-/** Template strings over arbitraries: code that reads like the code that it makes. */
+/** A template tag that fills its holes from arbitraries. */
 export function code(parts: TemplateStringsArray, ...holes: Code[]): Code {
   return fc.tuple(...holes).map((texts) => parts.reduce((all, part, i) => `${all}${texts[i - 1]}${part}`))
 }
@@ -37,7 +37,7 @@ export function oneOf<T>(...choices: fc.Arbitrary<T>[]): fc.Arbitrary<T> {
 
 export const text = (...choices: string[]): Code => fc.constantFrom(...choices)
 
-/** An index below `count`: most often the one of the process that acts. */
+/** Generates an index below `count`, usually that of the acting process. */
 export function index(count: number, e: Code): Code {
   return fc.oneof(
     { weight: 4, arbitrary: text(`$e % ${count}`) },
@@ -46,19 +46,19 @@ export function index(count: number, e: Code): Code {
   )
 }
 
-/** A number that is stored. */
+/** Generates a small number to store. */
 export function small(e: Code): Code {
   return oneOf(code`(${e}) % c.m`, code`(${e} + 1) % c.m`, text('1', '$e % c.m', '$x % c.m'))
 }
 
-/** Messages and elements: equal ones may be written with their keys in another order. */
+/** Generates messages and collection elements, including equal records with different key orders. */
 export function elements(e: Code, withRec: boolean): Code {
   const v = small(e)
   const plain = [v, code`{ k: ${v}, v: 0 }`, code`{ v: 0, k: ${v} }`, code`[${v}]`, text("'p'", 'null', '$X')]
   return withRec ? oneOf(...plain, text('s.rec.b')) : oneOf(...plain)
 }
 
-/** What `where` looks for: some of the elements that have fields, or all of them. */
+/** Generates a pattern for `where` that matches some or all of the record elements. */
 export function pattern(e: Code): Code {
   return oneOf(text('{ v: 0 }'), code`{ k: ${small(e)} }`)
 }

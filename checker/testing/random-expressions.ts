@@ -1,4 +1,4 @@
-/** Random expressions over the slots. Each is a whole number of at least 0, whatever it reads. */
+/** Generates random expressions over the slots. Each evaluates to a non-negative integer. */
 import fc from 'fast-check'
 import { type Code, code, elements, index, oneOf, pattern, type SlotName, text } from './random-code.ts'
 
@@ -88,7 +88,7 @@ function slotReads(name: SlotName, e: Code): Code[] {
         code`s.node[${index(2, e)}].b.c`,
         code`num(s.node[${index(2, e)}].b)`,
         text('s.node.filter((node) => node.a > 0).length', '(s.node.some((node) => node.b.d[0] > 0) ? 1 : 0)', '[...s.node].length'),
-        // Quantifiers that read other members, different parts by what they have seen, and that remember something from call to call.
+        // Callbacks that read other members, have data-dependent read sets, or keep state between calls.
         code`s.node.filter((node) => s.node.some((other) => other.a + ${e} === node.b.c)).length`,
         code`(s.node.find((node) => (node.a > ${e} ? node.b.c : (node.b.d[0] ?? 0)) > 0) ?? s.node[0]).a`,
         code`num(s.node.flatMap((node, i) => (node.a === ${e} ? [{ i, c: node.b.c }] : [])))`,

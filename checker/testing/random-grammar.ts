@@ -1,10 +1,10 @@
-/** The code that can be written over some of the slots. */
+/** Combines the generators of expressions, conditions, statements and domains for a given set of slots. */
 import fc from 'fast-check'
 import { type Code, code, elements, index, oneOf, pattern, type SlotName, text } from './random-code.ts'
 import { expressions } from './random-expressions.ts'
 import { type Statement, statements } from './random-statements.ts'
 
-/** What `over` returns, and the statement that takes the element out of where it came from. */
+/** The source of an `over` expression, and of the statement that removes the chosen element from its collection. */
 export interface Domain {
   readonly over: string
   readonly take: string

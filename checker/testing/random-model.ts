@@ -1,6 +1,6 @@
 /**
- * Random small models that use the whole language. Each is text first (`source`), so that a failure prints as a model that
- * can be pasted into a file, and shrinks to one of a few lines.
+ * Generates small random models that use the whole modelling language. Each is compiled from `source`, so a failure shrinks to a few lines
+ * that can be pasted into a file.
  */
 import fc from 'fast-check'
 import type { Model } from '../index.ts'
@@ -17,7 +17,7 @@ export interface RandomModel {
 
 export const randomModel: fc.Arbitrary<RandomModel> = randomModels(2, definition)
 
-/** Models whose properties are all about whole executions, with fair actions. */
+/** Random models with fair actions and only liveness properties. */
 export const randomLivenessModel: fc.Arbitrary<RandomModel> = randomModels(1, livenessDefinition)
 
 function randomModels(slotsMin: number, define: (slots: readonly SlotName[]) => Code): fc.Arbitrary<RandomModel> {
@@ -27,7 +27,7 @@ function randomModels(slotsMin: number, define: (slots: readonly SlotName[]) => 
     .map((source) => ({ source, model: compile(source), [fc.toStringMethod]: () => source }))
 }
 
-/** A whole number for any value: what random code compares and stores. */
+/** Maps any value to an integer that generated code can compare and store. */
 function num(value: unknown): number {
   if (typeof value === 'number') return value
   if (typeof value === 'string') return value.length
@@ -35,7 +35,7 @@ function num(value: unknown): number {
   return Object.keys(value).length + Object.values(value).reduce((total: number, member) => total + num(member), 0)
 }
 
-/** Whether a member can be set. */
+/** Returns whether generated code may assign a field of the value. */
 function isRecord(value: unknown): boolean {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
@@ -82,7 +82,7 @@ function definition(slots: readonly SlotName[]): Code {
   })
 }
 
-/** The same, its properties replaced, and its actions fair as the draw has it. */
+/** Generates a model like `definition`, with liveness properties and random fairness. */
 function livenessDefinition(slots: readonly SlotName[]): Code {
   const { condition } = grammar(slots)
   const test = bare(condition)
@@ -94,7 +94,7 @@ function livenessDefinition(slots: readonly SlotName[]): Code {
   )
   const fairness = text('', " fair: 'weak',", " fair: 'strong',", " fair: 'each',", " fair: 'process',")
   const mixed = fc.array(fairness, { minLength: 5, maxLength: 5, size: 'max' })
-  // What a process is fair in shows only where several of its actions are.
+  // Process fairness is only exercised when several actions have it.
   const alike = fairness.map((one) => Array.from({ length: 5 }, () => one))
   const steps = code`  fair: (c) => ({ f: { ${text('weak', 'strong')}: (before, after) => ((s) => ${test})(before) && ((s) => ${test})(after) } }),`
   return fc
@@ -117,7 +117,7 @@ function livenessDefinition(slots: readonly SlotName[]): Code {
     })
 }
 
-/** Code outside actions has no arguments. */
+/** Replaces the argument placeholders with 0, for code outside actions. */
 function bare(fragment: Code): Code {
   return fragment.map(bareOf)
 }

@@ -1,8 +1,8 @@
-/** Random statements of `then`. They store numbers modulo `c.m`, so that spaces stay finite. */
+/** Generates random statements for `then`. They store numbers modulo `c.m`, which keeps the state space finite. */
 import fc from 'fast-check'
 import { type Code, code, index, oneOf, type SlotName, small, text } from './random-code.ts'
 
-/** Statements, and what keeps the space finite where they make a slot grow: a condition for `when`, or one for `boundary`. */
+/** The source of a statement. If it grows a slot, `guard` or `boundary` may hold a condition that keeps the state space finite. */
 export interface Statement {
   readonly text: string
   readonly guard: string
@@ -168,13 +168,13 @@ function slotWrites(name: SlotName, e: Code, element: Code): fc.Arbitrary<Statem
   }
 }
 
-/** A number that the effect chooses, each time that it comes there. */
+/** Generates a number that the effect picks with `choose`. */
 function chosen(name: SlotName, e: Code): Code {
   const from = ['[0, 1]', '[1, 0, 1]', 'ids($e % 3)', ...(['list', 'rows', 'bag', 'queue', 'set'].includes(name) ? [`s.${name}`] : [])]
   return oneOf(code`num(choose(${text(...from)})) % c.m`, code`choose([${small(e)}, ${small(e)}])`)
 }
 
-/** Values that travel between slots, as drafts or as members of accumulators. */
+/** Generates statements that copy values between slots, as drafts or as collection elements. */
 function copies(has: (name: SlotName) => boolean, e: Code): fc.Arbitrary<Statement>[] {
   const at = index(2, e)
   return [
@@ -208,7 +208,7 @@ function does(...choices: (Code | string)[]): fc.Arbitrary<Statement>[] {
   })
 }
 
-/** Statements that make a slot grow, kept finite where there is room: in the statement itself, in the guard, or by the boundary. */
+/** Generates statements that grow a slot, bounded by `hasRoom` in one of three places: an `if`, the guard or the boundary. */
 function grows(room: string, ...statements: Code[]): fc.Arbitrary<Statement>[] {
   return statements.flatMap((statement) => [
     statement.map((source) => ({ text: `if (${room}) { ${source} }`, guard: '', boundary: '' })),
@@ -221,7 +221,7 @@ function bursts(element: Code, write: (a: string, b: string) => string): Code {
   return fc.tuple(element, element).map(([a, b]) => write(a, b))
 }
 
-/** Removal of an element that is there; now and then also of one that may not be there, which is an error. */
+/** Generates the removal of an element. It is occasionally unguarded, which is an error if the element is absent. */
 function removal(bag: string, at: Code, element: Code): Code {
   return fc.tuple(at, element, fc.integer({ min: 0, max: 15 })).map(([i, m, rare]) => {
     const slot = i === '' ? `s.${bag}` : `s.${bag}[${i}]`
@@ -229,7 +229,7 @@ function removal(bag: string, at: Code, element: Code): Code {
   })
 }
 
-/** Two conditions, either of which may be missing. */
+/** Returns the conjunction of two conditions, either of which may be empty. */
 export function both(a: string, b: string): string {
   return a === '' || b === '' || a === b ? a || b : `${a} && ${b}`
 }

@@ -1,6 +1,6 @@
 /**
- * Random small models in which processes differ in nothing but their numbers, unless a slip is drawn: a place that names one of them. How processes are
- * exchanged is written down here a second time, slot by slot, for orbits to be counted by brute force.
+ * Generates small random models with symmetric processes, optionally with code that breaks the symmetry. Permutation is implemented here
+ * independently of the engine, slot by slot, to count orbits by brute force.
  */
 import fc from 'fast-check'
 import { canonicalKey, type Json } from '../../core/json.ts'
@@ -10,7 +10,7 @@ import { type Code, code, oneOf, text } from './random-code.ts'
 import { compile, type RandomModel } from './random-model.ts'
 
 export interface RandomSymmetricModel extends RandomModel {
-  /** Processes of one list may be exchanged. */
+  /** The lists of interchangeable process IDs. */
   readonly lists: readonly (readonly number[])[]
 }
 
@@ -27,7 +27,7 @@ const lists: readonly RandomSymmetricModel['lists'][] = [
   [[1, 2]],
 ]
 
-/** @param slips whether processes may be named */
+/** @param allowAsymmetry whether generated code may single out a process */
 export function randomSymmetricModel(slips: boolean): fc.Arbitrary<RandomSymmetricModel> {
   return fc
     .constantFrom(...lists)
@@ -43,7 +43,7 @@ const either = (slips: boolean, right: Code, wrong: Code): Code =>
 function definition(drawn: RandomSymmetricModel['lists'], slips: boolean): Code {
   const n = Math.max(...drawn.flat()) + 1
   const alone = Array.from({ length: n }, (_, id) => id).filter((id) => !drawn.flat().includes(id))
-  // Whoever is not in a list with others may be named, and so may the lists.
+  // Code may name a process that is in no list, or distinguish between the lists, without breaking the symmetry.
   const named = [...alone.map((id) => `$i === ${id}`), ...(drawn.length > 1 ? ['$i < 2'] : [])]
   const condition = either(
     slips,
@@ -176,13 +176,13 @@ function definition(drawn: RandomSymmetricModel['lists'], slips: boolean): Code 
 
 type Sent = { readonly from: number; readonly message: { readonly about: number } }
 
-/** The least text of all states that one becomes when processes are exchanged. */
+/** Returns a key for a state's orbit: the least canonical key among its permutations. */
 export function orbitOf({ shape }: Program, state: State, permutations: readonly (readonly number[])[]): string {
   const record = new Map(shape.slots.map(({ name }, slot) => [name, state[slot] as Json]))
   return permutations.map((to) => canonicalKey([...record.keys()].map((name) => exchanged(name, record, to)))).sort()[0] as string
 }
 
-/** What a slot holds when process p is called `to[p]`. */
+/** Returns the value of a slot after each process p is renamed to `to[p]`. */
 function exchanged(name: string, record: ReadonlyMap<string, Json>, to: readonly number[]): Json {
   const [, family = '', index = ''] = /^([\w.]+)(?:\[(\d+)\])?$/.exec(name) ?? []
   const from = (id: number): number => to.indexOf(id)
@@ -224,7 +224,7 @@ function exchanged(name: string, record: ReadonlyMap<string, Json>, to: readonly
   }
 }
 
-/** Every way to number processes, of which only those of one list may be exchanged. */
+/** Returns all permutations that keep each process within its list. */
 export function permutationsOf(drawn: RandomSymmetricModel['lists']): readonly (readonly number[])[] {
   const nodes = Math.max(...drawn.flat()) + 1
   const orders = (ids: readonly number[]): number[][] =>

@@ -1,6 +1,6 @@
 /**
- * The reference explorer: slow and obviously right. A state is an array of plain values, the visited set is a Map keyed by
- * canonical JSON, and every function of the model runs for every state. The engine must agree with it on everything.
+ * The reference explorer, written for clarity instead of speed. A state is an array of plain values, the visited set is a Map keyed by
+ * canonical JSON, and nothing is memoized. The engine must agree with it on every count and finding.
  */
 import { canonicalKey } from '../../core/json.ts'
 import { type Finding, type State, simulation } from '../interpreter/simulation.ts'
@@ -20,7 +20,7 @@ export interface ReferenceResult {
   readonly found: Readonly<Record<string, Finding & { depth: number }>>
 }
 
-/** Breadth-first search of the whole space, or until `maxStates` states are known. */
+/** Searches breadth-first until the state space is exhausted or `maxStates` states have been found. */
 export function referenceExplore(program: Program, maxStates: number = Number.POSITIVE_INFINITY): ReferenceResult {
   const model = simulation(program)
   const states = new Map<string, State>()

@@ -1,4 +1,4 @@
-/** Replays a trace in the plain simulation, which shares nothing with the engine that found it. */
+/** Replays a trace in the unmemoized simulation, independently of the engine that found it. */
 import { canonicalKey } from '../../core/json.ts'
 import { type Finding, type Simulation, type State, simulation } from '../interpreter/simulation.ts'
 import type { Program } from '../language/program.ts'
@@ -6,11 +6,11 @@ import type { Trace } from '../language/trace.ts'
 
 export interface Replayed {
   readonly states: readonly State[]
-  /** What the simulation finds at the end: in the last state, or in the last step for a `step` property. */
+  /** The findings for the trace's property in the last state, or in the last step for a `step` property. */
   readonly findings: readonly Finding[]
 }
 
-/** @throws Error naming the first step that the model refuses, that leaves the boundary, or whose process is another */
+/** @throws Error naming the first step that is not enabled, leaves the boundary, or is attributed to the wrong process */
 export function replay(program: Program, trace: Trace): Replayed {
   const model = simulation(program)
   const states = [initialState(model, trace)]

@@ -1,12 +1,12 @@
-/** Settings of the engine that tests change. Files of tests share a process, so each has to leave them as they were. */
+/** Temporarily overrides engine settings. Test files share a process, so every change has to be undone. */
 import { afterAll, onTestFinished } from 'vitest'
 
-/** From now on, until the tests of this file are done. */
+/** Overrides settings until the current test file has finished. */
 export function setForFile<Settings extends object>(settings: Settings, values: Partial<Settings>): void {
   afterAll(change(settings, values))
 }
 
-/** From now on, until this test is done. */
+/** Overrides settings until the current test has finished. */
 export function setForTest<Settings extends object>(settings: Settings, values: Partial<Settings>): void {
   onTestFinished(change(settings, values))
 }

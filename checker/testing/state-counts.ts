@@ -1,4 +1,4 @@
-/** Counts what a result does not: whole spaces whatever is violated there, and the states in which each property holds. */
+/** Counts that a normal check does not provide. */
 import { check } from '../check.ts'
 import type { Action } from '../language/actions.ts'
 import type { Model } from '../language/model.ts'
@@ -6,12 +6,12 @@ import type { ProgramOptions } from '../language/program.ts'
 import { isLiveness, propertyBuilder, type StateProperty } from '../language/properties.ts'
 import type { CheckResult } from '../search/result.ts'
 
-/** The whole space, as if the model claimed nothing: violations neither end the search nor fill the memory. */
+/** Explores the whole state space with the properties removed, so that violations neither stop the search nor use memory. */
 export function countSpace(model: Model, options: ProgramOptions): CheckResult {
   return check({ ...model, spec: { ...model.spec, properties: () => ({}) } }, options)
 }
 
-/** In how many reachable states each property holds: an action that does nothing is enabled in exactly these. */
+/** Counts the reachable states in which each state property holds, by adding a no-op action that is enabled exactly there. */
 export function countHolding(model: Model, options: ProgramOptions): Record<string, number> {
   const { spec } = model
   const actions: Model['spec']['actions'] = (on, c, bug) => {

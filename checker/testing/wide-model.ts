@@ -1,4 +1,4 @@
-/** A model of a few thousand states whose functions read everything, so that remembering what they did is of no use. */
+/** A model of a few thousand states whose functions read nearly the whole state, which defeats memoization. */
 import { bag, cell, cells, defineModel, ids, type Model, set } from '../index.ts'
 
 const digits = 5
@@ -10,7 +10,7 @@ export const wideModel: Model = defineModel({
   constants: { base: 4 },
   state: () => ({
     digit: cells(digits, 0),
-    /** Read element by element, it has more parts than are worth telling apart. */
+    /** Has too many elements for their reads to be tracked individually. */
     ruler: cell(Array.from({ length: wide }, () => 0)),
     bag: bag<number>(),
     seen: set<{ sum: number }>(),

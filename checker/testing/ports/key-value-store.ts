@@ -1,7 +1,7 @@
 /** Snapshot isolation where the first committer wins. Source: TLA+ Examples, KeyValueStore/KeyValueStore. */
 import { cell, cells, defineModel, ids, type Model } from '../../index.ts'
 
-/** Per key. */
+/** The value of each key, or `null` if it is absent. */
 type Values = (number | null)[]
 type Keys = boolean[]
 
@@ -11,7 +11,7 @@ export const keyValueStore: Model = defineModel({
   constants: { keys: { default: 1, min: 1 }, values: { default: 1, min: 1 }, transactions: { default: 1, min: 1 } },
   state: (c) => ({
     store: cell<Values>(empty(c.keys)),
-    /** Whether the transaction is open, and what it sees, has written, and was written since it opened. */
+    /** Per transaction: whether it is open, its snapshot, the keys it wrote, and the keys that others committed since it opened. */
     open: cells(c.transactions, false as boolean),
     snapshot: cells<Values>(c.transactions, empty(c.keys)),
     written: cells<Keys>(c.transactions, none(c.keys)),

@@ -1,7 +1,7 @@
-/** Multi-version snapshot isolation that logs what transactions read and write. Source: TLA+ Examples, KeyValueStore/KVsnap. */
+/** Multi-version snapshot isolation with a log of each transaction's reads and writes. Source: TLA+ Examples, KeyValueStore/KVsnap. */
 import { cell, cells, defineModel, type Id, ids, type Model } from '../../index.ts'
 
-/** `value` is the transaction that wrote it; `null` stands for the initial value. */
+/** A logged read or write. `value` is the ID of the writing transaction, or `null` for the initial value. */
 interface Access {
   kind: 'read' | 'write'
   key: number

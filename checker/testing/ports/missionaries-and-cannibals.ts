@@ -1,4 +1,6 @@
-/** Three missionaries and three cannibals, told apart, cross a river in a boat for two. Source: TLA+ Examples, MissionariesAndCannibals. */
+/**
+ * Three missionaries and three cannibals, all distinct, cross a river in a boat for two. Source: TLA+ Examples, MissionariesAndCannibals.
+ */
 import { cell, cells, defineModel, type Id, ids, type Model } from '../../index.ts'
 
 type Bank = 'east' | 'west'

@@ -84,7 +84,7 @@ export const paxosActors: Model = registerActors<Server, Internal>({
   },
 })
 
-/** A quorum has prepared: proposes what was accepted last among it, or else the server's own proposal. */
+/** Starts phase 2 once a quorum has prepared, with the latest proposal accepted in that quorum, or else the server's own. */
 function propose(state: Server, self: number, broadcast: (sent: Internal) => (readonly [number, Internal])[]): Reaction<Server, Internal> {
   const latest = Object.values(state.prepares).reduce((a, b) => (b !== null && (a === null || compare(b.ballot, a.ballot) > 0) ? b : a))
   const proposal = latest?.proposal ?? state.proposal

@@ -67,7 +67,9 @@ export const paxos: Model = defineModel({
   }),
 })
 
-/** Which votes of a quorum's promises, the latest among them, let this value be proposed; `null` where nobody has voted. */
+/**
+ * Returns the quorum's promises whose latest vote justifies proposing `val`, or `[null]` if the whole quorum has promised without voting.
+ */
 function permits(quorum: readonly number[], all: readonly Promise1b[], val: number): (Promise1b | null)[] {
   const promises = all.filter(({ acc }) => quorum.includes(acc))
   if (!quorum.every((a) => promises.some(({ acc }) => acc === a))) return []

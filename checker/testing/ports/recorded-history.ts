@@ -1,6 +1,6 @@
 /**
- * A history of register operations kept whole in the state, as Stateright's LinearizabilityTester keeps it: two states that
- * differ only in recorded real-time order are distinct.
+ * A complete history of register operations, stored in the state as Stateright's LinearizabilityTester does. Two states that differ only in
+ * the recorded real-time order are distinct.
  */
 export type Operation = { kind: 'write'; value: string } | { kind: 'read' }
 export type Return = { kind: 'written' } | { kind: 'read'; value: string }
@@ -11,7 +11,7 @@ interface Invocation {
   readonly operation: Operation
 }
 
-/** By thread. */
+/** The completed and in-flight operations of each thread. */
 export interface RecordedHistory {
   readonly completed: readonly (readonly (Invocation & { readonly returned: Return })[])[]
   readonly inFlight: readonly (Invocation | null)[]
@@ -36,7 +36,7 @@ export function returned(history: RecordedHistory, thread: number, value: Return
   return { ...history, completed: history.completed.with(thread, done), inFlight: history.inFlight.with(thread, null) }
 }
 
-/** By brute force: some order of the operations, those in flight or not, respects real time and is what a register would do. */
+/** Searches by brute force for a legal register order that respects real time. In-flight operations may be included or omitted. */
 export function isLinearizable(history: RecordedHistory, initial: string): boolean {
   const search = (value: string, taken: readonly number[]): boolean =>
     history.completed.every((done, thread) => (taken[thread] ?? 0) >= done.length) ||

@@ -27,7 +27,7 @@ export type ClientMessage =
   | { kind: 'PutOk'; req: number }
   | { kind: 'GetOk'; req: number; value: string }
 
-/** What a handler does: the new state and what it sends, or `null` where it ignores the message. */
+/** A handler's new state and outgoing messages, or `null` if it ignores the message. */
 export type Reaction<S, M> = { readonly state: S; readonly sends: readonly (readonly [to: number, message: M])[] } | null
 
 export interface RegisterServer<S, M> {
@@ -46,7 +46,7 @@ interface Envelope<M> {
   readonly message: M
 }
 
-/** The value of a register that nobody has written. */
+/** The initial value of the register. */
 export const unwritten = '\0'
 
 export function registerActors<S, M extends { kind: string; req?: number }>(server: RegisterServer<S, M>): Model {
@@ -71,7 +71,7 @@ export function registerActors<S, M extends { kind: string; req?: number }>(serv
         client: cells<Client>(clients, (k) => ({ awaiting: servers + k, operations: 1 })),
         history: cell(first.reduce((history, { message }, k) => recordSend(history, k, message), emptyHistory(clients))),
         net: networkHolding<Message>(kind === 'ordered' ? 'fifo' : 'unordered', servers + clients, kind === 'duplicating' ? [] : first),
-        /** Of a duplicating network: everything ever sent, and what was delivered last. */
+        /** For a duplicating network: every message ever sent. `last` is the most recent delivery. */
         sent: set<Envelope<Message> & { to: number }>(kind === 'duplicating' ? first : []),
         last: cell<(Envelope<Message> & { to: number }) | null>(null),
       }
@@ -83,7 +83,7 @@ export function registerActors<S, M extends { kind: string; req?: number }>(serv
           : clientHandles(state as Client, to, servers, message as ClientMessage)
       const stateOf = (s: { server: FamilyView<S>; client: FamilyView<Client> }, id: Id): S | Client =>
         id < servers ? s.server[id] : (s.client[id - servers] as Client)
-      /** Everything but the network: the handler, then the history; what is sent is recorded as it is sent. */
+      /** Runs the handler and records client events in the history. Returns the messages for the caller to send. */
       const deliver = (
         s: { server: FamilyDraft<S>; client: FamilyDraft<Client>; history: RecordedHistory },
         to: Id,
@@ -156,7 +156,7 @@ function recordReceipt(history: RecordedHistory, thread: number, message: { kind
   return received.kind === 'GetOk' ? returned(history, thread, { kind: 'read', value: received.value }) : history
 }
 
-/** A network with messages in it from the start; the language's own starts empty. */
+/** Creates a network that initially contains `messages`. */
 function networkHolding<M>(
   order: 'unordered' | 'fifo',
   nodes: number,
@@ -175,7 +175,7 @@ function family(members: readonly Slot<unknown, unknown>[]): FamilySlot<unknown,
   return { kind: 'family', members }
 }
 
-/** What an ordered network could deliver next: the first message of each sender. */
+/** Returns the messages that an ordered network can deliver next: the first from each sender. */
 function fronts<M>(net: { pending(to: number): Envelope<M>[] }, to: number): Envelope<M>[] {
   const pending = net.pending(to)
   return pending.filter(({ from }, i) => pending.findIndex((other) => other.from === from) === i)

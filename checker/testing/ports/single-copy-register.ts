@@ -1,4 +1,4 @@
-/** Servers that each keep a copy and never talk to each other. Source: Stateright, examples/single-copy-register.rs. */
+/** Servers that each hold an independent copy and never communicate. Source: Stateright, examples/single-copy-register.rs. */
 import type { Model } from '../../index.ts'
 import { registerActors, unwritten } from './register-actors.ts'
 
