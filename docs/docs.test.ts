@@ -7,7 +7,13 @@ import type { Io, Output } from '../cli/io.ts'
 import { run } from '../cli/run.ts'
 
 const root = resolve(import.meta.dirname, '..')
-const pages = ['README.md', ...readdirSync(join(root, 'docs')).flatMap((name) => (name.endsWith('.md') ? [`docs/${name}`] : []))]
+/** Every page except those that are generated from the models. */
+const pages = [
+  'README.md',
+  ...readdirSync(join(root, 'docs'), { recursive: true, encoding: 'utf8' }).flatMap((name) =>
+    name.endsWith('.md') && !name.startsWith('models/') ? [`docs/${name}`] : [],
+  ),
+]
 
 interface Snippet {
   readonly page: string
@@ -79,6 +85,11 @@ describe('the manual', () => {
     )
   })
 
+  it('uses each file name once, because all pages share one directory', () => {
+    const names = snippets.map(({ file }) => file)
+    expect(names).toEqual([...new Set(names)])
+  })
+
   it.each(models)('$page: $file is a model that can be checked', async ({ file }) => {
     const lines: string[] = []
     const status = await run(['check', `./${file}`], io(folder, lines))
@@ -121,7 +132,7 @@ describe('the manual', () => {
   })
 
   it('shows the example that is in examples/', () => {
-    const shown = snippets.find(({ page, file }) => page === 'docs/models.md' && file === 'lost-update.ts')?.text
+    const shown = snippets.find(({ file }) => file === 'lost-update.ts')?.text
     expect(shown).toBe(readFileSync(join(root, 'examples/lost-update.ts'), 'utf8'))
   })
 })
