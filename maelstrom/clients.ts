@@ -1,20 +1,20 @@
-/** The clients of a run: what each of them waits for, and the history of what they saw. */
+/** The simulated clients of a run: their pending requests, and the history that they record. */
 import type { HistoryEvent, Value } from '../properties/index.ts'
 import { type Body, definiteErrors, errorText, NodeFault, refusals } from './message.ts'
 import { BadAnswer, type ClientRequest, type ClientSession, errorCode, type Workload } from './workloads/workload.ts'
 
-/** How long clients wait, in milliseconds of the nodes' clock. */
+/** The client timeout, in milliseconds of the cluster's clock. */
 const patience = 5000
 
 export interface SimulatedClient {
   readonly name: string
   readonly node: string
   readonly session: ClientSession
-  /** After an operation whose result nobody knows, a client goes on under another name. */
+  /** The process ID in the history. It changes after each indeterminate operation, as in Jepsen. */
   process: string
   crashes: number
   requests: number
-  /** How often it was refused in a row. */
+  /** The number of consecutive requests that were refused. */
   refusals: number
   open: { readonly operation: ClientRequest; readonly request: number; readonly until: number } | null
 }
@@ -22,11 +22,11 @@ export interface SimulatedClient {
 export class Clients {
   readonly all: SimulatedClient[] = []
   readonly history: HistoryEvent<Value>[] = []
-  /** Of each process: the node that it talks to. */
+  /** The node that each process sends its requests to. */
   readonly nodeOf: Map<string, string> = new Map()
-  /** Of operations that ended in an error, by its text. */
+  /** The number of operations that ended in each error, by error text. */
   readonly errors: Map<string, number> = new Map()
-  /** Operations that are over and were not refused. */
+  /** The number of finished operations, excluding refused ones. */
   done = 0
   readonly #workload: Workload
 
@@ -45,7 +45,7 @@ export class Clients {
     return this.all.find((client) => client.name === name)
   }
 
-  /** Begins an operation; the request to send. */
+  /** Records an invocation, and returns the request body to send. */
   invoke(client: SimulatedClient, operation: ClientRequest, now: number): Body {
     const request = ++client.requests
     this.#record(client, 'invoke', operation, operation.value)
@@ -54,8 +54,8 @@ export class Clients {
   }
 
   /**
-   * An answer that comes too late says nothing.
-   * @throws NodeFault for one that the workload cannot read
+   * Completes a client's pending operation with a node's reply. Ignores a reply to a request that is no longer pending.
+   * @throws NodeFault if the workload cannot parse the reply
    */
   answer(node: string, name: string, reply: Body): void {
     const client = this.find(name)
@@ -81,7 +81,7 @@ export class Clients {
     client.refusals = before + 1
   }
 
-  /** Ends what has waited too long. */
+  /** Completes each operation that has timed out with `info`. */
   expire(now: number): void {
     for (const client of this.all)
       if (client.open !== null && client.open.until <= now) this.#complete(client, 'info', client.open.operation.value)

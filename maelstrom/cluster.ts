@@ -1,4 +1,4 @@
-/** Nodes and clients, with the network and the services between them: what each step does to them. */
+/** A simulated cluster of nodes, clients, services and a network. It executes the steps of a schedule and logs them. */
 import type { Value } from '../properties/index.ts'
 import { Clients } from './clients.ts'
 import { type Body, bodyJson, type Message, NodeFault, readMessage, requireFields, shortened } from './message.ts'
@@ -10,13 +10,13 @@ import type { Workload } from './workloads/workload.ts'
 
 export interface LogEntry extends TakenStep {
   readonly message: Message | null
-  /** It was not decided by the scheduler. */
+  /** Whether the step belongs to the recovery phase rather than to the schedule. */
   readonly isClosing: boolean
 }
 
 export interface ClusterOptions {
   readonly workload: Workload
-  /** Fresh ones. */
+  /** Newly started nodes that have not received any message. */
   readonly nodes: readonly SimulatedNode[]
   readonly clock: NodeProgram['clock']
 }
@@ -28,15 +28,15 @@ export class SimulatedCluster {
   readonly services: ReturnType<typeof startServices> = startServices()
   readonly isVirtual: boolean
   readonly log: LogEntry[] = []
-  /** Whether the scheduler has had enough, and no longer decides what happens. */
+  /** Whether the schedule has ended and the recovery phase has begun. */
   isClosing = false
-  /** Nodes that have answered `init`: some take in messages one beside the other, and would not know who they are. */
+  /** The nodes that have answered `init`. Some programs handle messages concurrently, and would not know their ID before that. */
   readonly ready: Set<string> = new Set()
-  /** Of each node: in how many milliseconds its next timer ends. */
+  /** The milliseconds until each node's next timer. */
   readonly #timers = new Map<string, number | null>()
-  /** The numbers of requests, by sender: whichever node knows the answer may give it. */
+  /** The `msg_id`s that each sender has used. Any node may reply to them, not only the addressee. */
   readonly #asked = new Map<string, Set<Value>>()
-  /** What nodes have answered to `ask`. */
+  /** The replies to `sendControlRequest`, by request ID. */
   readonly #replies = new Map<Value, Body>()
   readonly #started = performance.now()
   #virtualTime = 0
@@ -56,18 +56,18 @@ export class SimulatedCluster {
     return this.nodes.map(({ id }) => id)
   }
 
-  /** In milliseconds. */
+  /** The time since the start, in milliseconds. */
   get now(): number {
     return this.isVirtual ? this.#virtualTime : performance.now() - this.#started
   }
 
-  /** When the next timer of a node ends. */
+  /** The milliseconds until the earliest timer of any node, or null if none is known. */
   get nodeTimer(): number | null {
     const timers = [...this.#timers.values()].filter((ms) => ms !== null)
     return timers.length === 0 ? null : Math.min(...timers)
   }
 
-  /** Sends a request that no client makes. Returns its number. */
+  /** Sends a setup request, such as `init`, from the control client `c0`. Returns its `msg_id`. */
   ask(node: string, body: Body): number {
     const request = ++this.#answers
     this.#send({ src: 'c0', dest: node, body: { ...body, msg_id: request } })
@@ -112,7 +112,9 @@ export class SimulatedCluster {
     }
   }
 
-  /** The first message that a step sends continues its chain of events. */
+  /**
+   * Sets the chain and cause for the messages that the step sends. The first continues the step's PCT chain, and the others start new ones.
+   */
   #follow(step: ScheduleStep): void {
     const message = 'message' in step ? this.network.pool.find(({ id }) => id === step.message) : undefined
     this.#chain = message?.chain ?? (step.do === 'invoke' ? step.client : 'time')
@@ -141,7 +143,7 @@ export class SimulatedCluster {
     }
     const service = this.services.get(dest)
     if (service !== undefined) {
-      // A node may write in the name of a service; two of them would answer each other forever.
+      // A node can use a service's name as `src`. Without this check, two services would reply to each other forever.
       if (this.services.has(src)) return
       const reply = service.apply(src, body, pick)
       const ids = body.msg_id === undefined ? {} : { in_reply_to: body.msg_id }
@@ -164,7 +166,7 @@ export class SimulatedCluster {
     this.clients.expire(this.now)
   }
 
-  /** Puts what the nodes have written onto the network. */
+  /** Validates the messages that the nodes have written, and posts them to the network. */
   collect(): void {
     for (const node of this.nodes) {
       for (const line of node.takeLines()) {
@@ -178,7 +180,10 @@ export class SimulatedCluster {
     }
   }
 
-  /** @param node the one that wrote the message: it may pass on what others have sent, in their name */
+  /**
+   * Checks a message against the protocol.
+   * @param node the node that wrote it. This may differ from `src`, because nodes may forward messages.
+   */
   #require(node: string, message: Message, line: string): void {
     const { src, dest, body } = message
     if (!this.#exists(src)) throw new NodeFault(node, 'unknown-sender', `${node} sent a message with src ${src}: ${shortened(line)}`)

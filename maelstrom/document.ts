@@ -1,4 +1,4 @@
-/** A schedule as a file: everything that a run needs but the program itself, and what went wrong. */
+/** The file format of a saved schedule. It holds the violation and everything needed to replay it, except the program itself. */
 import { z } from 'zod'
 import { UserError } from '../checker/index.ts'
 import { plainText } from '../io/text-file.ts'
@@ -15,26 +15,28 @@ export interface ScheduleDocument {
   readonly clock: 'virtual' | 'real'
   readonly level?: string | undefined
   readonly seed: number
-  /** What went wrong: the kind, such as `consistency` or `ended`, and a sentence. */
+  /** The violation: its kind, such as `consistency` or `ended`, and a one-sentence explanation. */
   readonly found: { readonly kind: string; readonly reason: string }
   readonly steps: readonly ScheduleStep[]
 }
 
 /**
- * What steps lead to. Version 1: the first node is `n1`; since then, `n0`. Version 3: what nodes draw at random depends on the time and not
- * on what they drew before, and a run is over when nodes only repeat themselves.
+ * The version determines how steps are replayed:
+ * - 1: nodes are numbered from `n1`.
+ * - 2: nodes are numbered from `n0`.
+ * - 3: a node's random numbers are reseeded whenever time advances, and recovery ends early if the nodes only repeat messages.
  */
 export type ScheduleVersion = 1 | 2 | 3
 
 export const scheduleVersion = 3
 
-/** The names of the nodes, the first of which is `n0` as in Maelstrom. */
+/** Returns the node IDs, which start at `n0` as in Maelstrom (at `n1` in version 1). */
 export function nodeNames(count: number, version: ScheduleVersion = scheduleVersion): readonly string[] {
   const first = version === 1 ? 1 : 0
   return Array.from({ length: count }, (_, i) => `n${first + i}`)
 }
 
-/** One line per step, so that schedules compare line by line. */
+/** Serializes a schedule as JSON with one step per line, so that schedules can be diffed. */
 export function writeSchedule({ steps, ...head }: ScheduleDocument): string {
   const fields = Object.entries(head).flatMap(([name, value]) =>
     value === undefined ? [] : [`  ${JSON.stringify(name)}: ${JSON.stringify(value)}`],
@@ -44,8 +46,9 @@ export function writeSchedule({ steps, ...head }: ScheduleDocument): string {
 }
 
 /**
- * @param where what to call the file in errors
- * @throws UserError `bad-trace`
+ * Parses and validates a saved schedule.
+ * @param where the file's name in error messages
+ * @throws UserError `bad-trace` if the text is not a valid schedule
  */
 export function readSchedule(text: string, where: string): ScheduleDocument {
   const remedy = 'give a file saved with counterpoint maelstrom --out'
@@ -61,7 +64,7 @@ export function readSchedule(text: string, where: string): ScheduleDocument {
   throw new UserError('bad-trace', `${where}: ${place} is not valid in a Maelstrom schedule; ${remedy}`)
 }
 
-// What JSON.parse returned are values already.
+// Everything that JSON.parse returns is a valid `Value`.
 const value = z.custom<Value>((given) => given !== undefined)
 
 const step: z.ZodType<ScheduleStep> = z.discriminatedUnion('do', [

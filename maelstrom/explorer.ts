@@ -1,7 +1,11 @@
 /**
- * Who decides what happens next. `delays` is a file of its own. `random`: of all that could happen, each is as likely. `pct`: chains of
- * events have random priorities, the highest goes on, and at a few random moments the one that runs falls below all others (Burckhardt et
- * al., ASPLOS 2010; chains of messages as in Ozkan et al., OOPSLA 2018). Time passes in between, now and then.
+ * The scheduling strategies:
+ * - `delays`: see delays.ts.
+ * - `random`: picks uniformly among the enabled invocations and deliveries.
+ * - `pct`: probabilistic concurrency testing (Burckhardt et al., ASPLOS 2010), over chains of messages as in Ozkan et al. (OOPSLA 2018).
+ *   Chains get random priorities and the highest one runs. At a few random steps, the running chain drops below all others.
+ *
+ * `random` and `pct` also advance time at random steps.
  */
 import type { Random } from '../core/random.ts'
 import { delays } from './delays.ts'
@@ -13,17 +17,17 @@ export type ScheduleStrategy = (typeof strategies)[number]
 
 export interface ScheduleSearchOptions extends Faults {
   readonly strategy: ScheduleStrategy
-  /** Operations that clients want to be done with. */
+  /** The number of operations that the clients should complete. */
   readonly ops: number
-  /** Whether nodes have clocks of their own; a schedule then ends by time, since most of its steps may be spent on waiting. */
+  /** Whether nodes use real clocks. The schedule is then limited by time rather than by steps, most of which may be spent waiting. */
   readonly isTimed?: boolean
 }
 
-/** Steps for each operation, after which the rest of a run goes in order. */
+/** The scheduled steps allowed per operation. After that, the remaining messages are delivered in order. */
 const stepsMax = { delays: 15, random: 30, pct: 30 } as const
-/** Time passes in one of so many steps. */
+/** Time advances on about one in this many steps. */
 const timeRarity = 16
-/** Of PCT: the ordering constraints that a bug may need. */
+/** PCT's bug depth: the number of ordering constraints that a bug may need in order to appear. */
 const bugDepth = 3
 
 export function explorer({ strategy, ops, isTimed = false, ...given }: ScheduleSearchOptions, random: Random): DeliveryScheduler {
@@ -39,7 +43,7 @@ export function explorer({ strategy, ops, isTimed = false, ...given }: ScheduleS
       const fault = faults.next(view)
       if (fault !== null) return fault
       const ready = readyIn(view, random)
-      // While anything else can happen, time passes for the nodes alone: clients that give up tell nothing.
+      // While other steps are enabled, advance only to a node's timer. A client timeout would make its operation uninformative.
       const timer = ready.length === 0 ? view.timer : random(timeRarity) === 0 ? view.nodeTimer : null
       if (timer !== null) return { do: 'advance', ms: timer }
       return ready.length === 0 ? null : (ready[choose(ready)] as Ready).step

@@ -1,7 +1,7 @@
 /**
- * Where the nodes of one schedule run: in copies of the current folder and of that of their program, which are deleted afterwards, so that
- * no later schedule finds what they have written. What is large or hidden in them is a link to what the user has there, and so is all
- * around them, since programs load such things as `../library`. Of the user's home they find only what is hidden: tools and settings.
+ * Gives each schedule a temporary copy of the working directory and the program's directory, so that files written in one run are not seen
+ * by the next. Large and hidden entries are symlinked instead of copied. So is everything around the copied directories, because programs
+ * load paths such as `../library`. The temporary home directory links only to the hidden entries of the real one (tools and settings).
  */
 import {
   constants,
@@ -22,7 +22,9 @@ import type { Guard } from '../io/reaper.ts'
 import type { NodeProgram } from './node-process.ts'
 import { patientPython } from './patient-python.ts'
 
-/** Of a file, in bytes, and of a subfolder and of all of them, in files and folders: what is larger is not copied. */
+/**
+ * Entries above these limits are symlinked: the bytes of a file, the entries of one subdirectory, and the entries of all subdirectories.
+ */
 const largest = { bytes: 1_000_000, entries: 100, all: 1000 } as const
 
 interface Entry {
@@ -34,26 +36,26 @@ export class FreshFolders {
   readonly #program: NodeProgram
   readonly #root = realpathSync(mkdtempSync(join(tmpdir(), 'counterpoint-maelstrom-')))
   readonly #python = join(this.#root, 'python')
-  /** The folder that is copied: the current one and that of the program are in it. */
+  /** The root of the copy: the closest common ancestor of the working directory and the program's directory. */
   readonly #original: string
   readonly #entries: readonly Entry[]
   #count = 0
 
-  /** @param guard removes at its end what is left */
+  /** @param guard deletes the temporary directory when it ends */
   constructor(program: NodeProgram, guard: Guard) {
     guard.keep('folder', this.#root)
     const own = [program.folder, dirname(program.source ?? join(program.folder, 'none'))] as const
     this.#program = program
     this.#original = [own[0], ...foldersAbove(own[0])].find((folder) => isWithin(own[1], folder)) as string
     this.#entries = contentsOf(this.#original, own)
-    // Node looks above a program for its type of modules, and must not find what lies above the copy alone.
+    // Node searches upwards for a package.json to determine the module type. Stop it from finding one above the temporary directory.
     writeFileSync(join(this.#root, 'package.json'), '{}')
     mkdirSync(this.#python)
     writeFileSync(join(this.#python, 'sitecustomize.py'), patientPython)
     this.#surround()
   }
 
-  /** The program as it runs in one schedule. */
+  /** Creates the directories for one schedule, and returns the program with its paths redirected to them. */
   make(): NodeProgram {
     const number = ++this.#count
     const home = join(this.#root, `home-${number}`)
@@ -75,13 +77,13 @@ export class FreshFolders {
     }
   }
 
-  /** Later, while others run. */
+  /** Deletes a schedule's directories in the background. */
   remove({ home, copy }: NodeProgram): void {
-    // A process that a node has started may still write; the guard comes later.
+    // Ignore errors: a node's child process may still be writing, and the whole temporary directory is deleted at the end.
     for (const folder of [home, copy?.at]) if (folder !== undefined) rm(folder, { recursive: true, force: true }).catch(() => {})
   }
 
-  /** Makes the folders above the copies, with links to all that is there. */
+  /** Mirrors the ancestors of the copied directory, with symlinks to all their other entries. */
   #surround(): void {
     const above = foldersAbove(this.#original)
     mkdirSync(this.#around(dirname(this.#original)), { recursive: true })
@@ -89,15 +91,15 @@ export class FreshFolders {
       if (!above.includes(path)) symlinkSync(path, this.#around(path))
   }
 
-  /** Where nodes find what is not in a copy. */
+  /** Maps an absolute path into the mirrored tree. */
   #around(path: string): string {
     return join(this.#root, 'root', path)
   }
 }
 
 /**
- * What a copy of a folder consists of.
- * @param own those whose files are copied, however many there are; above them, all others are links
+ * Plans the copy of a directory.
+ * @param roots the directories whose files are copied regardless of their number. In their ancestors, all other entries are symlinked.
  */
 function contentsOf(folder: string, own: readonly string[]): readonly Entry[] {
   const isOwn = own.includes(folder)
@@ -125,7 +127,7 @@ function place(path: string, to: string, as: Entry['as']): void {
       copyFileSync(path, to, constants.COPYFILE_FICLONE)
       return
     } catch {
-      // It cannot be read, or has just gone; a link says so to whoever needs it.
+      // The file is unreadable or was just deleted. With a symlink, the program gets the error only if it uses the file.
     }
   }
   symlinkSync(path, to)
@@ -144,7 +146,7 @@ function sizeOf(file: string): number {
   return statSync(file, { throwIfNoEntry: false })?.size ?? 0
 }
 
-/** Some users have no home, or folders that they may not read. */
+/** Lists a directory, or returns nothing if it is missing or unreadable. */
 function entriesOf(folder: string): readonly Dirent[] {
   try {
     return readdirSync(folder, { withFileTypes: true })

@@ -1,6 +1,6 @@
 /**
- * Runs programs that speak Maelstrom's protocol under many schedules, judges what their clients saw, and makes the first schedule under
- * which something goes wrong small. One file says how it went, and takes it again.
+ * Tests programs that speak the Maelstrom protocol. It runs them under many schedules, checks each client history, and shrinks the first
+ * schedule that fails. The result includes a document from which that schedule can be replayed.
  */
 import { UserError } from '../checker/index.ts'
 import { clock as hostClock } from '../core/clock.ts'
@@ -23,30 +23,30 @@ import { workloads } from './workloads/index.ts'
 import type { Workload, WorkloadResult } from './workloads/workload.ts'
 
 export interface MaelstromOptions extends Partial<Faults> {
-  /** The program: a file of JavaScript, or anything that can be executed. */
+  /** The node program: a JavaScript file or any executable. */
   readonly bin: string
   readonly args?: readonly string[]
-  /** Where it is, and whose files it finds where it runs; this process's own by default. */
+  /** The directory against which `bin` is resolved, and a copy of which the nodes run in. Defaults to the current directory. */
   readonly folder?: string
   /** One of `maelstromWorkloads`. */
   readonly workload: string
-  /** 3 by default. */
+  /** The number of nodes; 3 by default. */
   readonly nodes?: number
-  /** As many as nodes by default; each talks to one node. */
+  /** The number of clients, each connected to one node. Defaults to the number of nodes. */
   readonly clients?: number
-  /** Operations of all clients in one run; 20 by default. */
+  /** The total number of client operations per schedule; 20 by default. */
   readonly ops?: number
-  /** Of the first schedule; the next has the next. */
+  /** The seed of the first schedule; 1 by default. Later schedules use consecutive seeds. */
   readonly seed?: number
-  /** 20 by default. */
+  /** The number of schedules to run; 20 by default. */
   readonly schedules?: number
   readonly strategy?: ScheduleStrategy
-  /** Of transactions; strict-serializable by default. */
+  /** The isolation level for transactional workloads; strict-serializable by default. */
   readonly level?: string
   readonly clock?: Clock
-  /** Runs that making a schedule small may take; 300 by default, and 30 where nodes have clocks of their own. */
+  /** The maximum number of runs spent on shrinking; by default 300 with the virtual clock and 30 with real clocks. */
   readonly shrinkRuns?: number
-  /** For everything together, in milliseconds. */
+  /** The time limit for all runs together, including shrinking. */
   readonly timeLimitMs?: number
   readonly signal?: AbortSignal
   /** Called before each run. */
@@ -55,31 +55,32 @@ export interface MaelstromOptions extends Partial<Faults> {
 
 export interface MaelstromResult {
   readonly verdict: 'holds' | 'violated' | 'inconclusive'
-  /** Why, in a sentence. */
+  /** A one-sentence explanation of the verdict. */
   readonly reason: string
   readonly workload: string
   readonly nodes: number
   readonly clock: 'virtual' | 'real'
-  /** Schedules that were run. */
+  /** The number of schedules that were run. */
   readonly schedules: number
-  /** Operations that completed in all of them. */
+  /** The number of successful operations in all schedules. */
   readonly operations: number
-  /** The run that shows it: of a violation the smallest one, of other verdicts the last. */
+  /** The smallest failing run if there is a violation, otherwise the last run. */
   readonly run: JudgedRun | null
-  /** Of a violation: how to do it again. */
+  /** The replayable schedule of a violation. */
   readonly document: ScheduleDocument | null
-  /** How the schedule was made small. */
+  /** Shrinking statistics: the number of steps before and after, and the number of runs that it took. */
   readonly shrunk: { readonly from: number; readonly to: number; readonly runs: number; readonly isMinimal: boolean } | null
   readonly interrupted: boolean
   readonly seconds: number
-  /** Options that had no effect. */
+  /** Warnings about options that had no effect. */
   readonly warnings: readonly string[]
 }
 
+/** A simulated run with the result of checking it. `judged` is null if a node fault or an interruption ended the run. */
 export interface JudgedRun extends Simulated {
   readonly seed: number
   readonly judged: WorkloadResult | null
-  /** What is wrong: `consistency`, or the kind of the fault; null: nothing is. */
+  /** The kind of failure: `consistency` or a `FaultKind`. Null if the run did not fail. */
   readonly wrong: string | null
   readonly reason: string
 }
@@ -110,16 +111,22 @@ const optionNames: OptionNames<MaelstromOptions> = {
 }
 
 const defaults = { nodes: 3, ops: 20, schedules: 20, seed: 1, strategy: 'delays', shrinkRuns: { virtual: 300, real: 30 } } as const
-/** Schedules at once where nodes have clocks of their own: many where they wait for the last reads, else few, since they may be busy. */
+/** The number of concurrent schedules with real clocks: more if the workload mostly waits for final reads, fewer if nodes may be busy. */
 const overlapping = { waiting: 10, busy: 4 } as const
-/** How long a schedule is made smaller, in milliseconds: runs of nodes with clocks of their own take seconds each. */
+/** The time limit for shrinking, in milliseconds. With real clocks, each run takes seconds. */
 const shrinkMax = { virtual: Number.POSITIVE_INFINITY, real: 60_000 } as const
-/** Requests that there are for each operation that is wanted: some are refused. */
+/** The number of requests generated per wanted operation, since some may be refused. */
 const attempts = 10
 
 const nothingChecked = 'nothing was checked: no completed operation could reveal a violation'
 
-/** @throws UserError `bad-option` for a program, a workload or a level that there is not */
+/**
+ * Runs a node program under many schedules and checks the workload's guarantee. Stops at the first violation and shrinks it.
+ * @example
+ * const result = await runMaelstrom({ bin: 'node.mjs', workload: 'lin-kv', nodes: 3, partitions: 1 })
+ * console.log(result.verdict, result.reason)
+ * @throws UserError `bad-option` if the program, workload or level does not exist, or a node fails during setup
+ */
 export async function runMaelstrom(options: MaelstromOptions): Promise<MaelstromResult> {
   const { seed: first = defaults.seed, schedules = defaults.schedules, ops = defaults.ops, strategy = defaults.strategy } = options
   const lab = new Lab(options)
@@ -130,7 +137,7 @@ export async function runMaelstrom(options: MaelstromOptions): Promise<Maelstrom
   let count = 0
   let last: JudgedRun | null = null
   const errors = new Map<string, number>()
-  /** In the order of their seeds, whichever ends first. */
+  /** The runs in progress. They are consumed in seed order, whichever finishes first. */
   const running: Promise<JudgedRun>[] = []
   const isOver = new AbortController()
   const start = (index: number): Promise<JudgedRun> => {
@@ -141,7 +148,7 @@ export async function runMaelstrom(options: MaelstromOptions): Promise<Maelstrom
     const { drops = 0, duplicates = 0, partitions = 0 } = options
     const scheduler = explorer({ strategy, drops, duplicates, partitions, ops, isTimed: lab.clock === 'real' }, random)
     const run = lab.run(scheduler, seed, { operations, wanted: ops, signal: isOver.signal }, seed + 1)
-    // Its error is thrown when its turn comes.
+    // Avoid an unhandled rejection. The error is thrown when the run is awaited.
     run.catch(() => {})
     return run
   }
@@ -159,7 +166,7 @@ export async function runMaelstrom(options: MaelstromOptions): Promise<Maelstrom
         return await violated(last)
       }
       checked += last.judged?.checked ?? 0
-      // A schedule in which nothing completed says nothing about the others.
+      // A schedule without a successful operation does not make the whole result inconclusive.
       if (last.judged?.verdict === 'unknown' && last.history.some(({ type }) => type === 'ok')) unknown ??= last.judged.reason
     }
     const isCut = count < schedules || last?.interrupted === true
@@ -202,8 +209,11 @@ export async function runMaelstrom(options: MaelstromOptions): Promise<Maelstrom
 }
 
 /**
- * Takes the steps of a schedule again.
- * @throws UserError `bad-option`, as `runMaelstrom`
+ * Replays a saved schedule and checks the result.
+ * @example
+ * const { document } = await runMaelstrom({ bin: 'node.mjs', workload: 'lin-kv' })
+ * if (document) console.log((await replayMaelstrom(document, { bin: 'fixed.mjs' })).verdict)
+ * @throws UserError `bad-option` if the program, workload or level does not exist
  */
 export async function replayMaelstrom(
   document: ScheduleDocument,
@@ -235,16 +245,16 @@ export async function replayMaelstrom(
 interface StartedNodes {
   readonly seed: number
   readonly nodes: readonly NodeProcess[]
-  /** As it runs there. */
+  /** The program, with its paths redirected to this run's directories. */
   readonly program: NodeProgram
 }
 
-/** What all runs have in common. */
+/** Runs schedules for one invocation. It validates the options, and owns the node processes, temporary directories and time limit. */
 class Lab {
   readonly workload: Workload
   readonly nodes: number
   readonly clients: number
-  /** Ends what runs when the user has had enough, or the time is up. */
+  /** Aborts all runs when the caller's signal fires or the time limit is reached. */
   readonly #end = new AbortController()
   readonly #stop = (): void => this.#end.abort()
   readonly #timer: NodeJS.Timeout | undefined
@@ -258,7 +268,7 @@ class Lab {
   readonly #stepKinds = new Set<string>()
   #spare: StartedNodes | null = null
 
-  /** @param version of the schedule that is taken again */
+  /** @param version the format version of the schedule being replayed */
   constructor(options: MaelstromOptions, version: ScheduleVersion = scheduleVersion) {
     requireOptions('maelstrom', options, optionNames)
     requirePosix('running Maelstrom nodes')
@@ -280,7 +290,7 @@ class Lab {
     const { signal, timeLimitMs = Number.POSITIVE_INFINITY } = options
     if (signal?.aborted) this.#stop()
     signal?.addEventListener('abort', this.#stop)
-    // A signal of AbortSignal.timeout may be collected as garbage before its time, if only AbortSignal.any knows it.
+    // Avoid AbortSignal.timeout: its signal can be garbage-collected before it fires if only AbortSignal.any refers to it.
     if (timeLimitMs < 2 ** 31) this.#timer = setTimeout(this.#stop, timeLimitMs).unref()
     this.#version = version
     this.workload = workload
@@ -298,13 +308,16 @@ class Lab {
     return this.#program.clock
   }
 
-  /** How many schedules run at once. */
+  /** The number of schedules to run concurrently. */
   get atOnce(): number {
     if (this.clock === 'virtual') return 1
     return this.workload.final.length > 0 ? overlapping.waiting : overlapping.busy
   }
 
-  /** @param nextSeed what the next run is likely to have */
+  /**
+   * Runs one schedule and checks its history.
+   * @param nextSeed the likely seed of the next run, whose nodes are started in advance
+   */
   async run(
     scheduler: DeliveryScheduler,
     seed: number,
@@ -315,7 +328,7 @@ class Lab {
     const { workload, clients } = this
     const { clock } = this.#program
     const { nodes, program } = this.#start(seed)
-    // While these run, others start.
+    // Start the next run's nodes now, to hide their startup time.
     this.#spare = clock === 'virtual' && nextSeed !== null ? this.#start(nextSeed) : null
     const simulated = await simulate(
       {

@@ -1,6 +1,6 @@
 /**
- * The messages of Maelstrom's protocol: a node is a program that reads and writes them as lines of JSON. Source: Kingsbury, Maelstrom
- * (Jepsen), its protocol and its services.
+ * Messages of the Maelstrom protocol, which nodes read and write as lines of JSON. See Kingsbury's Maelstrom (Jepsen) documentation for the
+ * protocol and its services.
  */
 
 import { parseJson } from '../histories/formats/json.ts'
@@ -8,7 +8,7 @@ import { showJson } from '../histories/formats/write.ts'
 import { isRecord, type Value } from '../properties/index.ts'
 import type { Integer } from '../properties/isolation/workloads/integer.ts'
 
-/** Only clients and services need these fields; between nodes a body may have any. */
+/** A message body. These fields are required only in messages to clients and services; between nodes, any fields are allowed. */
 export interface Body {
   readonly type?: Value
   readonly msg_id?: Value
@@ -22,7 +22,7 @@ export interface Message {
   readonly body: Body
 }
 
-/** What a node did that no node may do, whatever it computes: it ended, or broke the protocol. One line for people. */
+/** A node exited, hung or violated the protocol, which is a failure under any workload. The message is one line of user-facing text. */
 export class NodeFault extends Error {
   override readonly name = 'NodeFault'
   readonly node: string
@@ -46,8 +46,8 @@ export type FaultKind =
   | 'no-rest'
 
 /**
- * Reads a line that a node has written.
- * @throws NodeFault for what is no message of the protocol
+ * Parses a line that a node wrote.
+ * @throws NodeFault if it is not a valid message
  */
 export function readMessage(node: string, line: string): Message {
   const data = parseJson(line, () => {
@@ -62,8 +62,8 @@ export function readMessage(node: string, line: string): Message {
 }
 
 /**
- * What clients and services need of a message, which other nodes do not.
- * @throws NodeFault that names the field
+ * Checks the body fields that a message to a client or service must have.
+ * @throws NodeFault naming the invalid field
  */
 export function requireFields(node: string, { body }: Message, receiver: 'client' | 'service', line: string): void {
   if (typeof body.type !== 'string') throw malformed(node, 'body.type', line)
@@ -80,10 +80,10 @@ function isInteger(value: Value | undefined): boolean {
   return typeof value === 'bigint' || Number.isSafeInteger(value)
 }
 
-/** The errors of the protocol after which the operation has certainly not happened; of all others nobody knows. */
+/** The error codes that guarantee that the operation had no effect. All other codes are indeterminate. */
 export const definiteErrors: ReadonlySet<Integer> = new Set([1, 10, 11, 12, 14, 20, 21, 22, 30])
 
-/** Those by which a node says no more than that it cannot now, such as one that is not the leader. */
+/** The error codes that only mean that the node cannot serve the request now, for example because it is not the leader. */
 export const refusals: ReadonlySet<Integer> = new Set([1, 11, 14, 30])
 
 const names: Readonly<Record<number, string>> = {
@@ -100,7 +100,7 @@ const names: Readonly<Record<number, string>> = {
   30: 'transaction conflict',
 }
 
-/** `error 20, key does not exist` */
+/** Describes an error reply, such as `error 20, key does not exist`. */
 export function errorText({ code, text }: Body): string {
   const name = typeof code === 'number' ? names[code] : undefined
   const words = name ?? (typeof text === 'string' ? shortened(text, 60) : '')
@@ -115,7 +115,7 @@ export function bodyJson(body: Body): string {
   return showJson(body as Value)
 }
 
-/** A body as part of a sentence. */
+/** Formats a body for an error message, truncating it if necessary. */
 export function bodyText(body: Body): string {
   return shortened(bodyJson(body))
 }

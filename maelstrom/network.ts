@@ -1,15 +1,15 @@
-/** The network between clients, nodes and services: what was sent and has not arrived. Nothing moves by itself. */
+/** The simulated network: a pool of messages in flight. A message is delivered only when a schedule step takes it. */
 import type { Message } from './message.ts'
 
-/** A message on its way. */
+/** A message that was sent and has been neither delivered nor dropped. */
 export interface MessageInFlight extends Message {
-  /** `n1>n2 gossip 3`: the third such message from one to the other, which a schedule can name; a copy says `again`. */
+  /** The name by which schedules refer to it. `n1>n2 gossip 3` is the third gossip message from n1 to n2. A duplicate appends `again`. */
   readonly id: string
-  /** Sender, receiver and type. */
+  /** The ID without its number: sender, receiver and type. */
   readonly kind: string
-  /** Of PCT: the chain of events that it continues. */
+  /** The PCT chain that the message belongs to. */
   readonly chain: string
-  /** The number of the step that it goes back to: an operation, or the passing of time. */
+  /** The index of the step that ultimately caused the message: an invocation or a time advance. */
   readonly cause: number
 }
 
@@ -18,7 +18,7 @@ export class Network {
   #groups: readonly (readonly string[])[] | null = null
   readonly #counts = new Map<string, number>()
 
-  /** In the order in which they were sent. */
+  /** The messages in flight, in send order. */
   get pool(): readonly MessageInFlight[] {
     return this.#pool
   }
@@ -27,7 +27,7 @@ export class Network {
     return this.#groups !== null
   }
 
-  /** @returns null where a partition swallows it */
+  /** Adds a message to the pool. Returns null if a partition drops it. */
   post(message: Message, chain: string, cause: number = 0): MessageInFlight | null {
     const { type } = message.body
     const kind = `${message.src}>${message.dest} ${typeof type === 'string' ? type : 'message'}`
@@ -37,13 +37,13 @@ export class Network {
     return sent
   }
 
-  /** Takes a message out; null where there is none of that name. */
+  /** Removes and returns a message, or null if it is not in flight. */
   take(id: string): MessageInFlight | null {
     const at = this.#pool.findIndex((sent) => sent.id === id)
     return at < 0 ? null : (this.#pool.splice(at, 1)[0] ?? null)
   }
 
-  /** Puts a copy behind all others. */
+  /** Appends a copy of a message to the pool. Returns false if it is not in flight. */
   duplicate(id: string): boolean {
     const original = this.#pool.find((sent) => sent.id === id)
     if (original === undefined) return false
@@ -51,7 +51,7 @@ export class Network {
     return true
   }
 
-  /** Loses what is on its way between groups, and what is sent there until it heals. */
+  /** Partitions the network. Drops the messages in flight between groups, and all that are sent between them until `heal`. */
   part(groups: readonly (readonly string[])[]): void {
     this.#groups = groups
     this.#pool = this.#pool.filter((sent) => !this.#isCut(sent))

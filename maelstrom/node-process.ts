@@ -1,4 +1,4 @@
-/** A program that speaks Maelstrom's protocol, as a process: lines in, lines out, and, of Node programs, a clock that we move. */
+/** Runs a Maelstrom node as a child process that exchanges lines over stdin and stdout. Node.js programs can run on a virtual clock. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { delimiter } from 'node:path'
@@ -7,47 +7,50 @@ import { fileURLToPath } from 'node:url'
 import type { Guard } from '../io/reaper.ts'
 import { NodeFault } from './message.ts'
 
+/** The command and environment with which to start a node. */
 export interface NodeProgram {
   readonly command: string
   readonly args: readonly string[]
   readonly folder: string
-  /** The user's file that has the program, if it is one of text; one of `args`. */
+  /** The path of the program's source file, if it is a script. It also appears in `args`. */
   readonly source?: string | undefined
-  /** The user's by default. */
+  /** The value of `HOME`. Defaults to the user's home directory. */
   readonly home?: string
-  /** A folder in which Python looks for modules before all others. */
+  /** A directory to prepend to `PYTHONPATH`. */
   readonly python?: string
-  /** That a folder of the user was copied, and where to. */
+  /** The user's directory and its temporary copy, used to translate paths in error messages. */
   readonly copy?: { readonly of: string; readonly at: string }
-  /** `virtual`: time moves only when it is told to, and chance is seeded; for programs of Node alone. */
+  /** `virtual` means that time advances only on request and random numbers are seeded. It works only for Node.js programs. */
   readonly clock: 'virtual' | 'real'
-  /** On what random numbers depend, with a virtual clock: on how many there were before, or on the time alone, as by default. */
+  /**
+   * With the virtual clock: `by-time` (the default) reseeds the random numbers whenever time advances, and `in-order` uses one sequence.
+   */
   readonly chance?: 'in-order' | 'by-time'
 }
 
-/** How a program is at rest. */
+/** The state of a node that has become idle. */
 export interface Rest {
-  /** Milliseconds until its next timer; null where it has none, or where nobody knows. */
+  /** The milliseconds until its next timer; null if it has none or uses a real clock. */
   readonly next: number | null
 }
 
-/** What a run needs of a node. */
+/** The interface through which a simulation drives a node. */
 export interface SimulatedNode {
   readonly id: string
-  /** What it has written since it was asked last. */
+  /** Returns the lines written since the last call. */
   takeLines(): readonly string[]
-  /** That it has ended, with the last that it said. */
+  /** Returns a fault, including the node's last error output, if it has exited. */
   fault(): NodeFault | null
-  /** Hands it a line, and waits until it has done with it. */
+  /** Sends a line, and resolves when the node is idle again. */
   send(line: string): Promise<Rest>
-  /** Lets time pass, and waits until it has done what was due. */
+  /** Advances time, and resolves when the node has run the timers that became due. */
   advance(milliseconds: number): Promise<Rest>
   kill(): Promise<void>
 }
 
-/** How long a program may compute before it has to come to rest, in real milliseconds. */
+/** How long a node may stay busy before it counts as hung, in real milliseconds. */
 const restMax = 30_000
-/** How long a program with a clock of its own gets to answer, in real milliseconds: nothing tells when it will not. */
+/** How long to wait for output from a node with a real clock, in milliseconds. There is no way to detect that it is idle. */
 const answerMax = 15
 
 export class NodeProcess implements SimulatedNode {
@@ -78,7 +81,7 @@ export class NodeProcess implements SimulatedNode {
         ...(isVirtual && virtualEnvironment(seed, program.chance ?? 'by-time')),
       },
       stdio: ['pipe', 'pipe', 'pipe', ...(isVirtual ? (['pipe'] as const) : [])],
-      // A group of its own, so that Ctrl-C does not reach it before the run has ended in order.
+      // Use a separate process group, so that Ctrl-C does not kill the node before the run has shut down cleanly.
       detached: true,
     })
     const { pid } = this.#child
@@ -138,7 +141,7 @@ export class NodeProcess implements SimulatedNode {
     try {
       process.kill(-this.#child.pid, 'SIGKILL')
     } catch {
-      // It has just ended by itself.
+      // The process has already exited.
     }
     await this.ended
   }
@@ -162,7 +165,7 @@ export class NodeProcess implements SimulatedNode {
     })
   }
 
-  /** Ends as soon as it has written something, or after so long. */
+  /** Resolves as soon as the node has written output, or after the timeout. */
   async #answers(milliseconds: number): Promise<Rest> {
     if (this.#lines.length === 0 && this.#end === null) {
       await new Promise<void>((resolve) => {
@@ -208,7 +211,7 @@ export class NodeProcess implements SimulatedNode {
   }
 }
 
-/** Begins the lines that are ours; no JSON begins so. */
+/** The prefix of the virtual clock's control lines on stdout. No JSON text starts with it. */
 const mark = '\u0001counterpoint '
 
 function virtualEnvironment(seed: number, chance: string): Readonly<Record<string, string>> {
@@ -216,7 +219,7 @@ function virtualEnvironment(seed: number, chance: string): Readonly<Record<strin
   return { COUNTERPOINT_NODE: JSON.stringify({ seed, chance, mark }), NODE_OPTIONS: options.filter(Boolean).join(' ') }
 }
 
-/** It is shipped among the sources, and not built. */
+/** Returns the path of virtual-clock.cjs, which ships with the sources rather than in the build output. */
 function preload(): string {
   const beside = fileURLToPath(new URL('./virtual-clock.cjs', import.meta.url))
   return existsSync(beside) ? beside : fileURLToPath(new URL('../../maelstrom/virtual-clock.cjs', import.meta.url))

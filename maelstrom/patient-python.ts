@@ -1,7 +1,6 @@
 /**
- * Loaded by Python before a program under test, as its `sitecustomize`: `select` that is asked not to wait does wait, for 2 ms, unless there
- * is something to read. Programs that ask in a loop would each take a whole processor, and nodes that have something to do would wait.
- * The module of that name which the system has, if any, is loaded as ever.
+ * A `sitecustomize` module for Python nodes. It gives non-blocking `select` calls a timeout of 2 ms, because nodes that busy-poll would
+ * each occupy a core and starve the others. It then loads the system's own `sitecustomize`, if there is one.
  */
 export const patientPython: string = `
 import os, select, sys

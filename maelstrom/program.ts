@@ -1,23 +1,26 @@
-/** The program under test: how it is started, and whether its clock can be ours. */
+/** Determines how to start the program under test, and whether it can use the virtual clock. */
 import { closeSync, existsSync, lstatSync, openSync, readSync, realpathSync, statSync } from 'node:fs'
 import { basename, dirname, extname, join, resolve } from 'node:path'
 import { UserError } from '../checker/index.ts'
 import { findProgram } from '../io/programs.ts'
 import type { NodeProgram } from './node-process.ts'
 
-/** Whose clock nodes go by; `auto`: ours where the program is one of Node. */
+/** The clock modes. `auto` selects the virtual clock for Node.js programs and the real one otherwise. */
 export const clocks = ['auto', 'virtual', 'real'] as const
 export type Clock = (typeof clocks)[number]
 
 export interface NodeProgramOptions {
-  /** A file of JavaScript, or a program that can be executed. */
+  /** A JavaScript file or any executable. */
   readonly bin: string
   readonly args?: readonly string[]
   readonly folder: string
   readonly clock?: Clock
 }
 
-/** @throws UserError `bad-option` for what is not there, or cannot be run */
+/**
+ * Resolves the options to a command line and a clock mode.
+ * @throws UserError `bad-option` if the program is not found or not executable
+ */
 export function programOf({ bin, args = [], folder: given, clock = 'auto' }: NodeProgramOptions): NodeProgram {
   const folder = existsSync(given) ? realpathSync(given) : given
   const file = isFile(resolve(folder, bin)) ? realFile(folder, bin) : null
@@ -30,10 +33,10 @@ export function programOf({ bin, args = [], folder: given, clock = 'auto' }: Nod
   const isOfNode = interpreter.some((word) => /\bnode\b/.test(word))
   const common = { folder, clock: clock === 'auto' ? (isOfNode ? 'virtual' : 'real') : clock } as const
   const [command] = interpreter
-  // As the system does it, but also where copies of files cannot be executed.
+  // Invoke the interpreter directly, so that the script also runs if its copy is on a noexec file system.
   if (file !== null && command !== undefined && !lstatSync(file).isSymbolicLink())
     return { ...common, command, args: [...interpreter.slice(1), file, ...args], source: file }
-  // Programs that are installed, as links or in the PATH, run what their first file says.
+  // For an installed program (a symlink or a command in PATH), treat the first argument that is a file as the source.
   const at = args.findIndex((arg) => isFile(resolve(folder, arg)))
   if (at < 0) return { ...common, command: found, args }
   const source = realFile(folder, args[at] as string)
@@ -44,7 +47,7 @@ function isFile(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isFile() === true
 }
 
-/** With the real path of its folder, where a program looks for what it loads. */
+/** Resolves a path and the symlinks in its directory, which is where the program looks for its imports. */
 function realFile(folder: string, path: string): string {
   const file = resolve(folder, path)
   return join(realpathSync(dirname(file)), basename(file))
@@ -54,7 +57,7 @@ function isExecutable(file: string): boolean {
   return (statSync(file).mode & 0o111) !== 0
 }
 
-/** What runs a script, with its argument, as the first line says; nothing for other programs. */
+/** Returns the interpreter and argument of a script's shebang line, or an empty list if there is none. */
 function interpreterOf(file: string): readonly string[] {
   const start = Buffer.alloc(200)
   const opened = openSync(file, 'r')

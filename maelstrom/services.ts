@@ -1,28 +1,30 @@
 /**
- * The services that Maelstrom offers to nodes, as pure state machines. Where a service may answer in several ways, which of them is a
- * number, the pick, that a schedule chooses: 0 is always the answer of a service that is up to date.
+ * The services that Maelstrom offers to nodes, as pure state machines. If a service can respond in several ways, the schedule selects one
+ * with a number, the pick. Pick 0 always gives the up-to-date response.
  */
 import { equal, keyOf, type Value } from '../properties/index.ts'
 import type { Body } from './message.ts'
 
 export interface Service<S> {
   readonly initial: S
-  /** In how many ways it may answer this client now. */
+  /** Returns the number of picks available for this client's next request. */
   picks(state: S, client: string): number
-  /** The pick of a client's request once the network has healed: out of date for the first of them, and up to date after a few. */
+  /**
+   * Returns the pick to use during recovery, after `before` such requests by the client. It is stale at first and reaches 0 after a few.
+   */
   settling(state: S, client: string, before: number): number
   apply(state: S, client: string, request: Body, pick: number): { readonly state: S; readonly reply: Body }
 }
 
-/** A service with its state, which changes. */
+/** A service together with its mutable state. */
 export interface RunningService {
   picks(client: string): number
-  /** The pick of the next request of this client once the network has healed. */
+  /** Returns the pick for this client's next request during recovery, and counts that request. */
   settling(client: string): number
   apply(client: string, request: Body, pick: number): Body
 }
 
-/** All of them, as they are at the start. */
+/** Returns all services in their initial states, by name. */
 export function startServices(): ReadonlyMap<string, RunningService> {
   return new Map([
     ['lin-kv', running(linearizable(emptyStore, changeStore))],
@@ -37,7 +39,7 @@ type Store = ReadonlyMap<string, Value>
 
 const emptyStore: Store = new Map()
 
-/** `read`, `write` and `cas`, as of the workload lin-kv; the same state where nothing has changed. */
+/** Applies `read`, `write` or `cas`, as in the lin-kv workload. Returns the same state object if nothing changed. */
 export const changeStore: Change<Store> = (state, request) => {
   const { key = null, value = null, from = null, to = null, create_if_not_exists: creates } = request
   const at = keyOf(key)
@@ -68,7 +70,7 @@ export function linearizable<S>(initial: S, change: Change<S>): Service<S> {
   return { initial, picks: () => 1, settling: () => 0, apply: (state, _, request) => change(state, request) }
 }
 
-/** The states that it went through, the latest last, and how far each client has seen them. */
+/** All states of a service, oldest first, and the index of the latest one that each client has observed. */
 export interface Timeline<S> {
   readonly states: readonly S[]
   readonly seen: ReadonlyMap<string, number>
@@ -77,8 +79,8 @@ export interface Timeline<S> {
 const statesMax = 32
 
 /**
- * What changes nothing may happen in an earlier state, though for no client before one that it has seen; everything else in the latest.
- * The pick says how many states back.
+ * Makes a service sequentially consistent. A request that changes nothing may run on an earlier state, but not on one older than the client
+ * has observed. All other requests run on the latest state. The pick is the number of states to go back.
  */
 export function sequential<S>(initial: S, change: Change<S>): Service<Timeline<S>> {
   const oldest = ({ states, seen }: Timeline<S>, client: string): number => Math.max(seen.get(client) ?? 0, states.length - statesMax)
@@ -110,13 +112,13 @@ interface Replica {
 const replicas = 5
 
 /**
- * Five replicas, each of which takes writes; the later write wins where two of them meet. Pick 0: all have met before, and the first one
- * answers. Any other: one replica learns from another one, or none does, and some replica answers.
+ * A last-writer-wins store with five replicas, each of which accepts writes. Pick 0 merges all replicas and uses the first. Any other pick
+ * encodes three replicas: the first is merged into the second, and the third handles the request.
  */
 export const lastWriterWins: Service<readonly Replica[]> = {
   initial: Array.from({ length: replicas }, () => ({ clock: 0, store: new Map() })),
   picks: () => 1 + replicas ** 3,
-  // Each replica answers once, and then all of them meet.
+  // Use each replica once without merging, and then merge them all.
   settling: (_state, _client, before) => (before < replicas ? 1 + before * (1 + replicas + replicas ** 2) : 0),
   apply: (state, _, request, pick) => {
     const meeting = pick === 0 ? state.map(() => state.reduce(merged)) : state
@@ -136,7 +138,7 @@ function digits(number: number): [number, number, number] {
   return [number % replicas, Math.floor(number / replicas) % replicas, Math.floor(number / replicas ** 2) % replicas]
 }
 
-/** Of two writes at one time, the one whose value is the greater as text. */
+/** Merges two replicas. If timestamps are equal, the value with the greater key string wins. */
 function merged(a: Replica, b: Replica): Replica {
   const store = new Map(a.store)
   for (const [key, theirs] of b.store) {

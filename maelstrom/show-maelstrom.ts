@@ -1,4 +1,4 @@
-/** What came of runs with Maelstrom nodes, as text: the verdict, the evidence of the oracle, and the steps that lead there. */
+/** Formats the result of a Maelstrom test as text: the verdict, the checker's evidence and the failing schedule. */
 import { requireOptions } from '../core/history-options.ts'
 import { plural } from '../core/text/quantities.ts'
 import { clip, printed, type StyledText, span, textWidth, visible, wrap } from '../core/text/text.ts'
@@ -10,7 +10,7 @@ import { stepText } from './schedule.ts'
 import type { TextOptions } from './workloads/workload.ts'
 
 const marks = { holds: ['✓', 'green'], violated: ['✗', 'red'], inconclusive: ['?', 'yellow'] } as const
-/** Steps after the schedule that are shown. */
+/** The maximum number of recovery steps to show after the schedule. */
 const closingMax = 12
 
 export function showMaelstrom(result: MaelstromResult, options: TextOptions): string {
@@ -64,7 +64,7 @@ function stepLines({ shrunk, document }: MaelstromResult, log: readonly LogEntry
   ]
 }
 
-/** What a message says besides its type and its numbers. */
+/** Formats the fields of a body, other than its type and message IDs. */
 function contentOf(body: Body): string {
   const said = Object.entries(body).filter(([name]) => !['type', 'msg_id', 'in_reply_to'].includes(name))
   return said.map(([name, value = null]) => `${name}: ${showJson(value)}`).join(', ')

@@ -1,27 +1,28 @@
 /**
- * Makes a schedule small: leaves steps out as long as the same kind of thing goes wrong. First what comes after it, then operations, since
- * what they cause goes with them, then messages, and the passing of time last.
+ * Shrinks a failing schedule by removing steps for as long as the same kind of failure occurs. It first truncates the schedule by binary
+ * search. It then runs several passes that remove operations (with all the steps that they cause), messages and time advances.
  */
 import { runsToLeaveOut } from '../core/shrink.ts'
 import type { TakenStep } from './schedule.ts'
 
 export interface ShrinkOptions {
-  /** Runs at most. */
+  /** The maximum number of runs. */
   readonly runsMax: number
-  /** Asked before each run. */
+  /** Called before each run. Shrinking stops if it returns false. */
   readonly mayGoOn: () => boolean
 }
 
 export interface ShrunkSchedule<R> {
   readonly found: R
   readonly runs: number
-  /** No step of it can be left out. */
+  /** Whether all passes finished, the last of which tries to remove each single step. */
   readonly isMinimal: boolean
 }
 
 /**
- * @param found what went wrong
- * @param attempt runs some of the steps; what went wrong if it is of the same kind, with the steps that were possible
+ * Returns the smallest failing run that it finds.
+ * @param found the original failing run
+ * @param attempt runs a candidate schedule, and returns the run if it fails in the same way, otherwise null
  */
 export async function shrink<R extends { readonly taken: readonly TakenStep[] }>(
   found: R,
@@ -34,7 +35,7 @@ export async function shrink<R extends { readonly taken: readonly TakenStep[] }>
   const tried = new Set<string>()
   const tries = async (steps: readonly TakenStep[]): Promise<boolean> => {
     if (steps.length >= best.taken.length) return false
-    // One pass after another comes to the same steps.
+    // Different passes often produce the same candidate.
     const key = JSON.stringify(steps)
     if (tried.has(key)) return false
     tried.add(key)
@@ -57,11 +58,11 @@ export async function shrink<R extends { readonly taken: readonly TakenStep[] }>
       await tries(without(best.taken, new Set(units().slice(run.value.from, run.value.to).flat())))
     }
   }
-  // A last run that was cut short says nothing.
+  // If the last run was interrupted, it does not prove minimality.
   return { found: best, runs, isMinimal: options.mayGoOn() }
 }
 
-/** What is left out together: the steps of one number; null stays. */
+/** Assigns a step to a unit, whose steps are removed together. A step with the unit null is never removed. */
 type UnitOf = (taken: TakenStep, at: number, steps: readonly TakenStep[]) => number | null
 
 interface Pass {
@@ -69,22 +70,22 @@ interface Pass {
   readonly without: (steps: readonly TakenStep[], left: ReadonlySet<number>) => readonly TakenStep[]
 }
 
-/** Operations, with all that they cause. */
+/** Removes an invocation with all the steps that it causes. */
 const operations: Pass = { unitOf: ({ cause }, _, steps) => (steps[cause]?.step.do === 'invoke' ? cause : null), without: leftOut }
-/** What nodes do because time has passed. */
+/** Removes all message steps that share a cause, such as those triggered by one time advance. */
 const reactions: Pass = { unitOf: ({ step, cause }) => (step.do === 'advance' || step.do === 'invoke' ? null : cause), without: leftOut }
 const messages: Pass = { unitOf: ({ step }, at) => (step.do === 'advance' ? null : at), without: leftOut }
 const timing: Pass = { unitOf: ({ step }, at) => (step.do === 'advance' ? at : null), without: postponed }
 const single: Pass = { unitOf: (_, at) => at, without: leftOut }
 
-/** Operations again and again: they can go when what they had to do with has gone, and each takes many steps with it. */
+/** The operations pass is repeated, because other removals make operations unnecessary and each one takes many steps with it. */
 const passes: readonly Pass[] = [operations, reactions, timing, operations, messages, operations, timing, single]
 
 function leftOut(steps: readonly TakenStep[], left: ReadonlySet<number>): readonly TakenStep[] {
   return steps.filter((_, i) => !left.has(i))
 }
 
-/** Time passes later, where more of it does: what comes after that happens at the same time as before. */
+/** Removes time advances and adds their duration to the next remaining one, so that the steps after that keep their times. */
 function postponed(steps: readonly TakenStep[], left: ReadonlySet<number>): readonly TakenStep[] {
   let owed = 0
   return steps.flatMap((taken, i) => {

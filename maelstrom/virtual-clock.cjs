@@ -1,15 +1,17 @@
 /**
- * Loaded by Node before a program under test (`--require`): time stands still until the tester moves it, and chance is seeded, so that the
- * same messages in the same order give the same run. Commands come as lines on file descriptor 3, `{ id, read, advance }`: once so many
- * bytes of the standard input are read and the program has come to rest, time moves by so many milliseconds, timer by timer, and when it
- * rests again a line on standard output, behind everything that the program has written before, says so.
+ * Preloaded into a Node.js program under test with `--require`. It replaces timers and clocks with a virtual clock and seeds the random
+ * number generators, so that the same messages in the same order produce the same run.
+ *
+ * The tester sends commands as JSON lines `{ id, read, advance }` on file descriptor 3. For each, this module waits until the program has
+ * read `read` bytes of stdin and is idle, and then advances time by `advance` milliseconds, one timer at a time. It replies with a marked
+ * line on stdout, which therefore follows all of the program's earlier output.
  */
 'use strict'
 
 const settings = process.env.COUNTERPOINT_NODE
 
 if (settings !== undefined) {
-  // Programs that this one starts have clocks of their own.
+  // Child processes of the program keep their real clocks.
   delete process.env.COUNTERPOINT_NODE
   process.env.NODE_OPTIONS = (process.env.NODE_OPTIONS ?? '').replace(/(^| )--require[= ]"?[^"]*virtual-clock\.cjs"?/, '')
   install(JSON.parse(settings))
@@ -79,7 +81,7 @@ function install({ seed, chance, mark }) {
     return milliseconds >= 1 && milliseconds <= 2 ** 31 - 1 ? milliseconds : 1
   }
 
-  /** A real timer keeps the program running where one of the virtual ones would. */
+  /** Holds a real timer while any virtual timer is referenced, so that the process does not exit. */
   function keepAlive() {
     const needed = [...timers.values()].some(({ isRef }) => isRef)
     if (needed && holding === null) holding = hold(() => {}, 2 ** 30)
@@ -144,7 +146,7 @@ function install({ seed, chance, mark }) {
   let drawnAt = 0
   let draw = seeded(seed)
   Math.random = () => {
-    // Where a schedule lacks some steps, the others then still lead to the same numbers.
+    // Reseed when time has advanced, so that removing steps from a schedule does not change the numbers drawn at later times.
     if (chance === 'by-time' && drawnAt !== now) draw = seeded(seed ^ Math.imul(now, 0x9e3779b1))
     drawnAt = now
     return draw()
@@ -204,14 +206,14 @@ function install({ seed, chance, mark }) {
       now = Math.max(now, due.at)
       if (due.every) due.at = now + due.delay
       else clear(due)
-      // In a turn of its own, so that what it throws is uncaught, as ever.
+      // Run the callback in its own event loop turn, so that its exceptions are uncaught as they normally would be.
       later(due.run)
       await rests(read)
     }
     now = end
   }
 
-  /** Comes true when the input is read and nothing is left to do but to wait for more of it or for time. */
+  /** Resolves to true once `read` bytes of stdin are consumed and the event loop is idle, or to false if they are not read within 15 s. */
   function rests(read) {
     const patience = realNow() + 15_000
     let quiet = 0
@@ -222,7 +224,7 @@ function install({ seed, chance, mark }) {
         const hasRead = process.stdin.bytesRead >= read
         quiet = hasRead && !isBusy() ? quiet + 1 : 0
         if (quiet === 3) resolve(true)
-        // A program that polls in turns without end never rests; it has had its chance.
+        // A program that polls with setImmediate is never idle, so stop waiting eventually.
         else if (hasRead && turns > 20_000) resolve(true)
         else if (!hasRead && turns % 1000 === 0 && realNow() > patience) resolve(false)
         else later(look)
@@ -236,7 +238,7 @@ function install({ seed, chance, mark }) {
   }
 }
 
-/** Numbers from 0 to 1 (mulberry32). */
+/** Returns a seeded generator of numbers in [0, 1) (mulberry32). */
 function seeded(seed) {
   let state = seed >>> 0
   return () => {

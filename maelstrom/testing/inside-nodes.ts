@@ -1,4 +1,4 @@
-/** Nodes of the examples inside this process: thousands of schedules in the time that processes take for a few. */
+/** Runs the example nodes inside the test process, which is far faster than spawning a process for each. */
 import { readFileSync } from 'node:fs'
 import { seeded } from '../../core/random.ts'
 import type { Rest, SimulatedNode } from '../node-process.ts'
@@ -11,7 +11,7 @@ interface Timer {
   readonly run: () => void
 }
 
-/** The program without its imports and exports. */
+/** Concatenates example files, stripping their imports and exports. */
 function sourceOf(names: readonly string[]): string {
   return names
     .map((name) => readFileSync(example(name), 'utf8').replace(/^import .*$/gm, ''))
@@ -19,14 +19,17 @@ function sourceOf(names: readonly string[]): string {
     .replace(/^export /gm, '')
 }
 
-/** Neighbouring numbers become unlike ones (the end of MurmurHash3). */
+/** The finalizer of MurmurHash3, which decorrelates consecutive seeds. */
 function mixed(number: number): number {
   const half = Math.imul(number ^ (number >>> 16), 0x85ebca6b)
   const more = Math.imul(half ^ (half >>> 13), 0xc2b2ae35)
   return more ^ (more >>> 16)
 }
 
-/** @param names of files, the library that is needed first */
+/**
+ * Returns a factory of in-process nodes with virtual timers and seeded random numbers.
+ * @param names the example files, with dependencies first
+ */
 export function insideNodes(names: readonly string[]): (id: string, seed: number) => SimulatedNode {
   const program = new Function('Node', 'setTimeout', 'clearTimeout', 'setInterval', 'Math', sourceOf(names))
   return (id, seed) => {

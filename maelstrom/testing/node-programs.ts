@@ -1,4 +1,4 @@
-/** Programs under test, written for one test each. */
+/** Writes throwaway node programs for tests. */
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 
 const library = fileURLToPath(new URL('../../examples/maelstrom/node.mjs', import.meta.url))
 
-/** The path of an example. */
+/** Returns the path of a file in examples/maelstrom. */
 export function example(name: string): string {
   return fileURLToPath(new URL(`../../examples/maelstrom/${name}`, import.meta.url))
 }
@@ -15,12 +15,12 @@ export class Programs {
   readonly folder: string = mkdtempSync(join(tmpdir(), 'counterpoint-nodes-'))
   #count = 0
 
-  /** A program of Node, where `node` is one of the library of the examples, and runs behind what is given. */
+  /** Writes a Node.js program in which `source` can use `node`, an instance of the examples' `Node` class. Returns its path. */
   node(source: string): string {
     return this.file('.mjs', `import { Node } from ${JSON.stringify(library)}\nconst node = new Node()\n${source}\nnode.run()\n`)
   }
 
-  /** A file that can be executed. */
+  /** Writes an executable file and returns its path. */
   file(extension: string, text: string): string {
     const path = join(this.folder, `program-${++this.#count}${extension}`)
     writeFileSync(path, text)

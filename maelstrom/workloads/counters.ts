@@ -1,4 +1,4 @@
-/** Counters: once the network has healed and everything has arrived, every node reads the sum of what was added. */
+/** The counter workloads. After recovery, every node's final read must return the sum of the additions. */
 import type { Random } from '../../core/random.ts'
 import { showWorkload } from '../../histories/drawing/show-workload.ts'
 import { judgeCounter, showValue } from '../../properties/index.ts'
@@ -40,7 +40,7 @@ function counter(name: string, about: string, delta: (random: Random) => number)
   }
 }
 
-/** Reads before the end may miss anything, so that only the last ones are looked at. */
+/** Checks only the final reads, because earlier ones may be arbitrarily stale. */
 function judgeSums({ history, nodeOf, finalFrom }: Observed): WorkloadResult {
   const finals = history.filter(({ f, index }) => f === 'add' || index >= finalFrom)
   const decision = judgeCounter(finals)

@@ -1,4 +1,4 @@
-/** The workloads, by name, in the order in which they are listed to people. */
+/** The workloads by name, in display order. */
 import { growOnlyCounter, plusMinusCounter } from './counters.ts'
 import { echo } from './echo.ts'
 import { kafka } from './kafka.ts'

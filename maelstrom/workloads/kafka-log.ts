@@ -1,6 +1,6 @@
 /**
- * What is wrong with logs as clients saw them: what `judgeKafka` finds of any logs, polls that begin before the offset that was asked for or
- * skip a message behind it, and committed offsets that nobody committed.
+ * Checks the history of the kafka workload. In addition to the anomalies that `judgeKafka` finds, it reports polls that start before the
+ * requested offset or skip a message after it, and committed offsets that no client could have committed.
  */
 import { type HistoryEvent, isList, isRecord, judgeKafka, type Value } from '../../properties/index.ts'
 import { type Integer, integerOf } from '../../properties/isolation/workloads/integer.ts'
@@ -9,13 +9,13 @@ import { completed } from './workload.ts'
 interface Poll {
   readonly process: string | number
   readonly key: string
-  /** The offset that was asked for. */
+  /** The requested offset. */
   readonly from: Integer
   readonly offsets: readonly Integer[]
   readonly at: number
 }
 
-/** Sentences; empty where everything is in order. */
+/** Returns one sentence for each problem in the history. */
 export function kafkaProblems(history: readonly HistoryEvent<Value>[]): readonly string[] {
   const polls = pollsOf(history)
   const known = new Map<string, Set<Integer>>()
@@ -43,7 +43,7 @@ interface Polled {
   readonly messages: Readonly<Record<string, Value>>
 }
 
-/** Events as `judgeKafka` reads them; none of commits. */
+/** Converts an event to the transactional format of `judgeKafka`. Drops events other than sends and polls. */
 function asTransaction(event: HistoryEvent<Value>): readonly HistoryEvent<Value>[] {
   const { f, key = null, type, value, ...rest } = event
   const isDone = type === 'ok'
@@ -67,7 +67,7 @@ function wrongStart({ process, key, from, offsets, at }: Poll, known: ReadonlySe
 function inventedCommits(history: readonly HistoryEvent<Value>[], polls: readonly Poll[]): readonly string[] {
   return completed(history, 'list').flatMap(({ process, result, ended }) =>
     Object.entries(isRecord(result) ? result : {}).flatMap(([key, committed]) => {
-      // A client commits what it has polled; 0 may also mean that nobody has.
+      // Clients commit only offsets that they have polled. An offset of 0 may also mean that nothing was committed.
       const polled = polls.flatMap((poll) => (poll.key === key && poll.at < ended ? poll.offsets : []))
       const told = integerOf(committed) ?? 0
       return told > 0 && polled.every((offset) => offset < told)

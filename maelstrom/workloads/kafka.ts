@@ -1,4 +1,4 @@
-/** Logs of messages, of which each has an offset; clients send, poll from where they are, and commit how far they have come. */
+/** The kafka workload: append-only logs. Clients send messages, poll from their current offsets, and commit those offsets. */
 import type { Random } from '../../core/random.ts'
 import { isList, isRecord, showValue, type Value } from '../../properties/index.ts'
 import { integerOf, minus, plus } from '../../properties/isolation/workloads/integer.ts'
@@ -25,7 +25,7 @@ export const kafka: Workload = {
         return { type: 'list_committed_offsets', keys }
     }
   },
-  // An empty map or list is null in some languages.
+  // Some languages serialize an empty map or list as null.
   answer: ({ f, key = null, value }, reply, session) => {
     switch (f) {
       case 'send':
@@ -62,12 +62,12 @@ function operations(random: Random, count: number): readonly ClientRequest[] {
   })
 }
 
-/** The last offsets that a client has seen, by key. */
+/** Returns the last offset that the client has polled for each key. */
 function processed(session: ClientSession): Value {
   return Object.fromEntries([...session].map(([key, next]) => [key, minus(next, 1)]))
 }
 
-/** What was polled, with the offsets that were asked for; the client goes on behind. */
+/** Validates a poll reply and advances the client's offsets past it. Returns the messages with the offsets that were requested. */
 function polled(messages: Value, session: ClientSession): Value {
   if (!isRecord(messages)) throw new BadAnswer(`expected lists of [offset message] by key, found ${showValue(messages)}`)
   const from = Object.fromEntries(keys.map((one) => [one, session.get(one) ?? 0]))

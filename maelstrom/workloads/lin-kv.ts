@@ -1,4 +1,4 @@
-/** A linearizable map: read, write, and compare-and-set of one key. */
+/** The lin-kv workload: a linearizable key-value store with read, write and compare-and-set. */
 import type { Random } from '../../core/random.ts'
 import { showJudgement } from '../../histories/drawing/show-history.ts'
 import { casRegister, isList, operationsOf, type Spec, type Value, verify } from '../../properties/index.ts'
@@ -19,13 +19,13 @@ export const linKv: Workload = {
     acknowledged(reply, `${f}_ok`)
     return value
   },
-  // A key that does not exist is one that nobody has written.
+  // Error 20 (key does not exist) is a successful read of the initial value.
   resultOfError: ({ f }, code) => (f === 'read' && code === 20 ? { value: null } : null),
   final: [],
   judge,
 }
 
-/** Of two keys. Values are all different, so that each read tells which write it has seen. */
+/** Generates operations on two keys. Written values are unique, so each read identifies its write. */
 function operations(random: Random, count: number): readonly ClientRequest[] {
   const written = new Map<number, number[]>()
   let last = 0

@@ -1,6 +1,6 @@
 /**
- * Sets that only grow, and broadcast, which is one: once the network has healed and everything has arrived, every node knows of every
- * element whose addition was acknowledged, and no node ever knew of one that nobody added.
+ * The broadcast and grow-only set workloads. After recovery, every node must return every acknowledged element, and no read may ever return
+ * an element that was not added.
  */
 import type { Random } from '../../core/random.ts'
 import { showWorkload } from '../../histories/drawing/show-workload.ts'
@@ -47,13 +47,13 @@ function addsAndReads(random: Random, count: number): readonly ClientRequest[] {
 }
 
 function elements(value: Value): Value {
-  // The empty list of some languages.
+  // Some languages serialize an empty list as null.
   if (value === null) return []
   if (isList(value)) return value
   throw new BadAnswer(`expected the list of all elements, found ${showValue(value)}`)
 }
 
-/** Each node by its last read, and then the whole history for what was never added. */
+/** Checks each node's final read for lost elements, and then the whole history for elements that were never added. */
 function judgeSets({ history, nodeOf, finalFrom }: Observed): WorkloadResult {
   const nodes = [...new Set(nodeOf.values())]
   const ofNode = (node: string): readonly HistoryEvent<Value>[] =>

@@ -1,4 +1,4 @@
-/** Transactions on lists or registers, judged at an isolation level. */
+/** The transactional workloads on lists and registers, which are checked at an isolation level. */
 import type { Random } from '../../core/random.ts'
 import { isolationReason, showIsolation } from '../../histories/drawing/show-isolation.ts'
 import { equal, isList, isolationLevelOf, judgeIsolation, showValue, tableOf, transactionsOf, type Value } from '../../properties/index.ts'
@@ -14,7 +14,7 @@ import {
   type WorkloadResult,
 } from './workload.ts'
 
-/** As Maelstrom judges unless told otherwise. */
+/** Maelstrom's default level. */
 const defaultLevel = 'strict-serializable'
 
 type Write = 'append' | 'w'
@@ -35,7 +35,7 @@ function transactions(name: string, about: string, write: Write): Workload {
   }
 }
 
-/** Of three keys, which are replaced by others now and then so that lists stay short. No value is written twice to a key. */
+/** Generates transactions over three active keys, which shift every 20 transactions to keep lists short. Values are unique per key. */
 function operations(write: Write, random: Random, count: number): readonly ClientRequest[] {
   const written = new Map<number, number>()
   return Array.from({ length: count }, (_, i) => {
@@ -51,7 +51,7 @@ function operations(write: Write, random: Random, count: number): readonly Clien
   })
 }
 
-/** What is answered is what was asked, with the reads filled in. */
+/** Checks that the reply is the requested transaction with its reads filled in, and returns it. */
 function sameTransaction(write: Write, asked: Value, answered: Value): Value {
   const wanted = isList(asked) ? asked : []
   const found = isList(answered) ? answered : []

@@ -1,4 +1,4 @@
-/** What clients ask of nodes, what they make of the answers, and by what the history is judged. */
+/** The interface of a workload: the requests that clients send, how replies are parsed, and how the history is checked. */
 import type { Random } from '../../core/random.ts'
 import { printed, span, visible, wrap } from '../../core/text/text.ts'
 import type { HistoryEvent, OracleVerdict, Value } from '../../properties/index.ts'
@@ -14,48 +14,52 @@ export interface ClientRequest {
 export interface Workload {
   readonly name: string
   readonly about: string
-  /** What clients do, one after the other whoever is free. */
+  /** Generates the operations for one run. */
   operations(random: Random, count: number): readonly ClientRequest[]
-  /** @param session what this client remembers, such as how far it has read */
+  /**
+   * Builds the request body for an operation.
+   * @param session the client's own state, such as its poll offsets
+   */
   request(operation: ClientRequest, session: ClientSession): Body
   /**
-   * What the operation returned.
-   * @throws BadAnswer for an answer that is not as the workload wants it
+   * Extracts the operation's result from a reply.
+   * @throws BadAnswer if the reply is malformed
    */
   answer(operation: ClientRequest, reply: Body, session: ClientSession): Value
-  /** The result that an error is, such as that of a key which does not exist; none by default. */
+  /** Returns the result if an error code is a regular outcome, such as a read of a missing key, otherwise null. */
   resultOfError?(operation: ClientRequest, code: Integer): { readonly value: Value } | null
-  /** Sent to each node at the start, and to be acknowledged. */
+  /** Builds a message that each node receives after `init` and must acknowledge. */
   setup?(node: string, nodes: readonly string[]): Body
-  /** Asked of every node at the end, when all messages have arrived. */
+  /** The operations to run on every node after recovery. */
   readonly final: readonly ClientRequest[]
   judge(observed: Observed, options: WorkloadJudgeOptions): WorkloadResult
-  /** Of transactions: the isolation level that is promised unless another one is asked for. */
+  /** The default isolation level. Only transactional workloads have one. */
   readonly defaultLevel?: string
 }
 
 export type ClientSession = Map<string, Integer>
 
+/** The part of a run that a workload checks. */
 export interface Observed {
   readonly history: readonly HistoryEvent<Value>[]
-  /** The node that each process talks to. */
+  /** The node that each process sends its requests to. */
   readonly nodeOf: ReadonlyMap<string, string>
   /** The index of the first event of the final operations. */
   readonly finalFrom: number
 }
 
 export interface WorkloadJudgeOptions {
-  /** Of transactions: the isolation level. */
+  /** The isolation level, for transactional workloads. */
   readonly level?: string
 }
 
 export interface WorkloadResult {
   readonly verdict: OracleVerdict
-  /** Why, in one sentence. */
+  /** A one-sentence explanation of the verdict. */
   readonly reason: string
-  /** How many answers could have shown that something is wrong; none where requests were refused. */
+  /** The number of replies that could have revealed a violation. It is 0 if, for example, all requests were refused. */
   readonly checked: number
-  /** The evidence, ready to print. */
+  /** Formats the evidence for printing. */
   show(options: TextOptions): string
 }
 
@@ -68,7 +72,10 @@ export class BadAnswer extends Error {
   override readonly name = 'BadAnswer'
 }
 
-/** The field of an answer. */
+/**
+ * Returns a field of a reply.
+ * @throws BadAnswer if the reply has a different type or lacks the field
+ */
 export function field(reply: Body, name: string, type: string): Value {
   if (reply.type !== type) throw new BadAnswer(`expected ${type}, found ${bodyText(reply)}`)
   const value = reply[name]
@@ -82,13 +89,13 @@ export function errorCode(reply: Body): Integer {
   throw new BadAnswer(`expected the code of an error, a number, found ${bodyText(reply)}`)
 }
 
-/** An answer that says only that it is done. */
+/** Checks the type of a reply that carries no result. */
 export function acknowledged(reply: Body, type: string): null {
   if (reply.type !== type) throw new BadAnswer(`expected ${type}, found ${bodyText(reply)}`)
   return null
 }
 
-/** What is judged without an oracle of its own: it holds where nothing was found. */
+/** Builds a result from a list of problems. The property holds if the list is empty. */
 export function judgedBy(property: string, problems: readonly string[], note: string, checked: number): WorkloadResult {
   const isViolated = problems.length > 0
   return {
@@ -108,13 +115,13 @@ export function judgedBy(property: string, problems: readonly string[], note: st
 
 const shownMax = 5
 
-/** Of a node that did not answer the final read: it may know everything, or nothing. */
+/** Builds the `unknown` result for a node that did not answer its final read. */
 export function unanswered(property: string, node: string, checked: number): WorkloadResult {
   const reason = `${node} did not answer the final read, although the network is not partitioned`
   return { ...judgedBy(property, [reason], reason, checked), verdict: 'unknown' }
 }
 
-/** The operations that completed, each with its argument and its result. */
+/** Returns the successful operations named `f`, with their arguments and results. */
 export function completed(history: readonly HistoryEvent<Value>[], f: string): readonly CompletedRequest[] {
   const open = new Map<string | number, HistoryEvent<Value>>()
   const found: CompletedRequest[] = []
@@ -131,7 +138,7 @@ export interface CompletedRequest {
   readonly process: string | number
   readonly argument: Value
   readonly result: Value
-  /** Indexes of events. */
+  /** The indexes of the invocation and completion events. */
   readonly called: number
   readonly ended: number
 }
