@@ -24,23 +24,19 @@ const document: ScheduleDocument = {
   ],
 }
 
-describe('a schedule as a file', () => {
-  it('comes back as it was written, a line for each step', () => {
+describe('the schedule file format', () => {
+  it('round-trips a document, with one line per step', () => {
     const text = writeSchedule(document)
     expect(readSchedule(text, 'a.json')).toEqual(document)
     expect(text.split('\n').filter((line) => line.startsWith('    {'))).toHaveLength(document.steps.length)
   })
 
   it.each([
-    ['what is no JSON', '{', /^a.json: not valid JSON; give a file saved with counterpoint maelstrom --out$/],
+    ['invalid JSON', '{', /^a.json: not valid JSON; give a file saved with counterpoint maelstrom --out$/],
     ['a trace of a model', '{"schema": 1}', /^a.json: maelstrom is not valid in a Maelstrom schedule/],
-    [
-      'a step that there is not',
-      writeSchedule(document).replace('"heal"', '"help"'),
-      /^a.json: steps.7.do is not valid in a Maelstrom schedule/,
-    ],
-    ['time that goes back', writeSchedule(document).replace('500', '-500'), /^a.json: steps.8.ms is not valid in a Maelstrom schedule/],
-  ])('%s is refused with its place', (_, text, message) => {
+    ['an unknown step', writeSchedule(document).replace('"heal"', '"help"'), /^a.json: steps.7.do is not valid in a Maelstrom schedule/],
+    ['a negative time advance', writeSchedule(document).replace('500', '-500'), /^a.json: steps.8.ms is not valid in a Maelstrom schedule/],
+  ])('rejects %s, naming the location', (_, text, message) => {
     expect(() => readSchedule(text, 'a.json')).toThrow(message)
   })
 })

@@ -7,7 +7,7 @@ import type { SchedulerView, ScheduleStep } from './schedule.ts'
 
 const nodes = ['n1', 'n2', 'n3']
 
-/** A system of nodes that answer each other without end. */
+/** Returns the schedule that a strategy generates for nodes that reply to each other forever. */
 function drawn(
   strategy: (typeof strategies)[number],
   seed: number,
@@ -45,13 +45,13 @@ function drawn(
   }
 }
 
-describe.each(strategies)('schedules drawn by %s', (strategy) => {
-  it('are the same for the same seed, and others for others', () => {
+describe.each(strategies)('schedules of the %s strategy', (strategy) => {
+  it('are determined by the seed', () => {
     expect(drawn(strategy, 1)).toEqual(drawn(strategy, 1))
     expect(drawn(strategy, 1)).not.toEqual(drawn(strategy, 2))
   })
 
-  it('have as many faults as there may be and no more, and end', () => {
+  it('stay within the fault budgets and the step limit, and use every kind of fault', () => {
     const seen = new Set<string>()
     for (let seed = 1; seed <= 20; seed++) {
       const steps = drawn(strategy, seed)
@@ -63,7 +63,7 @@ describe.each(strategies)('schedules drawn by %s', (strategy) => {
     expect([...seen].sort()).toEqual(['advance', 'deliver', 'drop', 'duplicate', 'heal', 'partition'])
   })
 
-  it('part the nodes into two groups that hold them all', () => {
+  it('partition all nodes into two non-empty groups', () => {
     const parted = Array.from({ length: 20 }, (_, i) => drawn(strategy, i))
       .flat()
       .filter((step) => step.do === 'partition')
@@ -76,7 +76,7 @@ describe.each(strategies)('schedules drawn by %s', (strategy) => {
 })
 
 describe('pct', () => {
-  it('goes on with one chain for longer than chance would', () => {
+  it('follows one chain for longer than the random strategy does', () => {
     const longest = (strategy: (typeof strategies)[number]): number => {
       let [best, run, last] = [0, 0, '']
       for (const step of drawn(strategy, 3, { drops: 0, duplicates: 0, partitions: 0 })) {

@@ -1,4 +1,4 @@
-/** Nodes in Ruby and Python as people write them: with threads, clocks and loops of their own. */
+/** Tests with typical Ruby and Python nodes, which have their own threads, clocks and polling loops. */
 import { mkdtempSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it, vi } from 'vitest'
@@ -21,7 +21,7 @@ const verdictOf = async (bin: string, schedules = 4): Promise<string> => {
 const holds = 'real clock, holds: no violation in 4 schedules'
 
 describe.skipIf(skipped('ruby') !== '')(`a node in Ruby${skipped('ruby')}`, () => {
-  /** @param answer of a request that is about `key`; `ask` waits for the service */
+  /** @param answer a Ruby expression for the reply. It can use `key`, `body`, and `ask`, which calls the lin-kv service. */
   const node = (answer: string): string =>
     programs.file(
       '.rb',
@@ -52,18 +52,18 @@ end
 `,
     )
 
-  it('that asks a linearizable service, with a thread for each message, holds', async () => {
+  it('holds if it forwards requests to lin-kv, with one thread per message', async () => {
     expect(await verdictOf(node('ask(body)'))).toBe(holds)
   })
 
-  it('that remembers what it has read is found out', async () => {
+  it('is violated if it caches reads', async () => {
     const answer = `(body['type'] == 'read' && $known[key]) || ask(body).tap { |said| $known[key] = said if said['type'] == 'read_ok' }`
     expect(await verdictOf(node(answer), 20)).toMatch(/^real clock, violated: key \d: the read by process c\d /)
   })
 })
 
 describe.skipIf(skipped('python3') !== '')(`a node in Python${skipped('python3')}`, () => {
-  /** @param isLeader when a node answers by itself */
+  /** @param isLeader a Python expression that is true if the node should handle requests itself */
   const node = (isLeader: string): string =>
     programs.file(
       '.py',
@@ -109,14 +109,14 @@ while True:
 `,
     )
 
-  it('that refuses requests until it has a leader, and then passes them on to it, holds', async () => {
+  it('holds if it refuses requests until there is a leader, and then forwards them', async () => {
     expect(await verdictOf(node(`me == 'n0'`))).toBe(holds)
   })
 
-  it('of which each believes that it is the leader is found out', async () => {
+  it('is violated if every node acts as the leader', async () => {
     expect(await verdictOf(node('True'), 20)).toMatch(/^real clock, violated: key \d: /)
   })
-  it('that asks in a loop whether there is input sleeps in between, and finds the sitecustomize of its user', async () => {
+  it("sleeps in a non-blocking select, and still loads the user's sitecustomize", async () => {
     const own = mkdtempSync(join(programs.folder, 'own-'))
     writeFileSync(join(own, 'sitecustomize.py'), 'own = True\n')
     vi.stubEnv('PYTHONPATH', own)

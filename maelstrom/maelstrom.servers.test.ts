@@ -1,4 +1,4 @@
-/** Our example nodes, right and wrong, and programs with clocks of their own, as processes. */
+/** End-to-end tests with the correct and faulty example nodes, and with programs that use real clocks. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
@@ -12,14 +12,14 @@ afterAll(() => programs.remove())
 
 const faults = { drops: 3, duplicates: 2, partitions: 1 }
 
-describe('a broadcast', () => {
-  it('that repeats until it is acknowledged holds, with drops, duplicates and partitions', async () => {
+describe('the broadcast workload', () => {
+  it('holds under drops, duplicates and partitions if nodes retry until acknowledged', async () => {
     const result = await runMaelstrom({ bin: example('broadcast.mjs'), workload: 'broadcast', schedules: 4, ops: 12, ...faults })
     expect([result.verdict, result.reason]).toEqual(['holds', 'no violation in 4 schedules'])
     expect(result.operations).toBeGreaterThan(4 * 12)
   })
 
-  it('that sends everything once loses what is dropped, which a smallest schedule shows and shows again', async () => {
+  it('is violated by a drop if nodes send only once, with a minimal schedule that replays', async () => {
     const result = await runMaelstrom({ bin: example('broadcast-once.mjs'), workload: 'broadcast', ops: 8, drops: 2 })
     expect([result.verdict, result.run?.wrong]).toEqual(['violated', 'consistency'])
     expect(result.reason).toMatch(
@@ -32,20 +32,20 @@ describe('a broadcast', () => {
     expect([again.verdict, again.reason, again.run?.history]).toEqual(['violated', result.reason, result.run?.history])
   })
 
-  it('of that kind holds where nothing is lost', async () => {
+  it('holds without drops if nodes send only once', async () => {
     const result = await runMaelstrom({ bin: example('broadcast-once.mjs'), workload: 'broadcast', schedules: 3, ops: 8 })
     expect(result.verdict).toBe('holds')
   })
 })
 
-describe('a map', () => {
-  it('in a linearizable service holds', async () => {
+describe('the lin-kv workload', () => {
+  it('holds for a proxy to the lin-kv service', async () => {
     const result = await runMaelstrom({ bin: example('lin-kv-proxy.mjs'), workload: 'lin-kv', schedules: 5, ...faults })
     expect([result.verdict, result.run?.judged?.verdict]).toEqual(['holds', 'holds'])
     expect(result.operations).toBeGreaterThan(70)
   })
 
-  it('in a sequential service is found not to be linearizable, by random schedules and by pct', async () => {
+  it('is violated by a proxy to seq-kv, under both the random and pct strategies', async () => {
     const bin = programs.node(`
       for (const type of ['read', 'write', 'cas'])
         node.on(type, async ({ key, value, from, to }) => {
@@ -61,7 +61,7 @@ describe('a map', () => {
   })
 })
 
-it('a schedule of version 1, whose nodes are named from n1 on, leads to the same violation', async () => {
+it('a version 1 schedule, whose nodes start at n1, replays to the same violation', async () => {
   const folder = join(import.meta.dirname, '../released/4ef28b0')
   const document = readSchedule(readFileSync(join(folder, 'schedule.json'), 'utf8'), 'schedule.json')
   const again = await replayMaelstrom(document, { folder })
@@ -82,19 +82,19 @@ describe('random numbers of nodes', () => {
     return run?.history.flatMap(({ type, value }) => (type === 'ok' ? [value] : []))
   }
 
-  it('are those that schedules of version 2 were recorded with', async () => {
+  it('match the recorded values when replaying a version 2 schedule', async () => {
     expect(await drawn(2, steps)).toEqual([236, 974, 661])
   })
 
-  it('depend on the time alone since version 3, so that others stay where one operation is left out', async () => {
+  it('are unchanged in version 3 when an earlier operation is removed', async () => {
     const all = await drawn(3, steps)
     const without = steps.filter((_, i) => i < 4 || i > 6).map((step) => JSON.parse(JSON.stringify(step).replace(' 3"', ' 2"')))
     expect(await drawn(3, without)).toEqual([all?.[0], all?.[2]])
   })
 })
 
-describe('clients that are refused', () => {
-  it('go on until as many operations succeed as there shall be', async () => {
+describe('refused clients', () => {
+  it('retry until the requested number of operations has finished', async () => {
     const bin = programs.node(`
       let isLeader = false
       const map = new Map()
@@ -111,14 +111,14 @@ describe('clients that are refused', () => {
 })
 
 describe('a run', () => {
-  it('of a program with a clock of its own is judged as well', async () => {
+  it('works with real clocks', async () => {
     const options = { workload: 'lin-kv', schedules: 1, ops: 6, clock: 'real' } as const
     const result = await runMaelstrom({ bin: example('lin-kv-proxy.mjs'), ...options })
     expect([result.verdict, result.clock]).toEqual(['holds', 'real'])
     expect(result.operations).toBe(6)
   })
 
-  it('of a program in another language goes by real clocks', async () => {
+  it('uses real clocks for a program that is not Node.js', async () => {
     const bin = programs.file(
       '',
       `#!/bin/sh
@@ -138,7 +138,7 @@ done
     expect([result.verdict, result.reason, result.clock, result.operations]).toEqual(['holds', 'no violation in 1 schedule', 'real', 4])
   })
 
-  it('of which no operation completes is inconclusive, and says what most of them say', async () => {
+  it('is inconclusive and names the most frequent error if no operation succeeds', async () => {
     const result = await runMaelstrom({ bin: programs.node(''), workload: 'g-set', schedules: 1, ops: 3 })
     expect([result.verdict, result.reason]).toEqual([
       'inconclusive',
@@ -146,7 +146,7 @@ done
     ])
   })
 
-  it('ends within a schedule when the time is up, whatever a node does', async () => {
+  it('stops at the time limit even if a node is in an endless loop', async () => {
     const bin = programs.node(`node.on('echo', () => { for (;;) {} })`)
     const { verdict, reason, interrupted } = await runMaelstrom({ bin, workload: 'echo', timeLimitMs: 8000 })
     expect([verdict, reason, interrupted]).toEqual([
@@ -156,7 +156,7 @@ done
     ])
   })
 
-  it('that is interrupted is inconclusive', async () => {
+  it('is inconclusive if it is interrupted', async () => {
     const interrupted = new AbortController()
     const onRun: NonNullable<MaelstromOptions['onRun']> = ({ count }) => count === 1 && interrupted.abort()
     const result = await runMaelstrom({ bin: example('broadcast.mjs'), workload: 'broadcast', ops: 4, signal: interrupted.signal, onRun })

@@ -5,13 +5,13 @@ const message = (src: string, dest: string, type = 'tell') => ({ src, dest, body
 const ids = (network: Network): readonly string[] => network.pool.map(({ id }) => id)
 
 describe('the network', () => {
-  it('names messages by sender, receiver and type, and counts them', () => {
+  it('identifies messages by sender, receiver, type and sequence number', () => {
     const network = new Network()
     for (const one of [message('n1', 'n2'), message('n1', 'n2'), message('n2', 'n1'), message('n1', 'n2', 'ask')]) network.post(one, '')
     expect(ids(network)).toEqual(['n1>n2 tell 1', 'n1>n2 tell 2', 'n2>n1 tell 1', 'n1>n2 ask 1'])
   })
 
-  it('gives a message out once, and a copy once more', () => {
+  it('delivers a message once, and its duplicate once more', () => {
     const network = new Network()
     network.post(message('n1', 'n2'), '')
     expect(network.duplicate('n1>n2 tell 1')).toBe(true)
@@ -20,7 +20,7 @@ describe('the network', () => {
     expect([network.duplicate('n1>n2 tell 1'), ids(network)]).toEqual([false, []])
   })
 
-  it('that is parted loses what is between the groups, on its way and later, until it heals, and nothing else', () => {
+  it('drops only the messages between groups, whether in flight or sent later, until a partition heals', () => {
     const network = new Network()
     network.post(message('n1', 'n2'), '')
     network.post(message('n2', 'n3'), '')

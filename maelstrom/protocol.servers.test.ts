@@ -1,4 +1,4 @@
-/** What the protocol leaves to nodes, and what it asks of them: programs that are right are not called wrong, nor the other way round. */
+/** Tests that everything the Maelstrom protocol permits is accepted, and that everything it forbids is reported. */
 import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
@@ -14,7 +14,10 @@ const run = async (bin: string, workload: string, more: Partial<MaelstromOptions
 }
 const holds = 'holds: no violation in 1 schedule'
 
-/** A program that writes JSON by itself: `answer` returns the text of an answer without its end, or undefined to answer `init` alone. */
+/**
+ * Writes a program that formats its own JSON. `source` defines `answer`, which returns a reply body without its closing brace, or undefined
+ * for the default: acknowledge `init` and ignore other messages.
+ */
 const raw = (source: string): string =>
   programs.file(
     '.mjs',
@@ -30,7 +33,7 @@ createInterface({ input: process.stdin }).on('line', (line) => {
 ${source}`,
   )
 
-it('nodes are named from n0 on', async () => {
+it('node IDs start at n0', async () => {
   const bin = raw(`const answer = ({ type, echo }) => {
     if (all.join() !== 'n0,n1,n2' || !all.includes(me)) throw new Error(all.join())
     return type === 'echo' ? '{"type":"echo_ok","echo":' + JSON.stringify(echo) : undefined
@@ -38,7 +41,7 @@ it('nodes are named from n0 on', async () => {
   expect(await run(bin, 'echo')).toBe(holds)
 })
 
-describe('files', () => {
+describe('the file system of nodes', () => {
   const folder = join(programs.folder, 'project')
   const contents = (): unknown => readdirSync(folder, { recursive: true }).sort()
   beforeAll(() => {
@@ -47,7 +50,7 @@ describe('files', () => {
     writeFileSync(join(folder, 'library', 'echo.mjs'), `export const answer = ({ echo }) => ({ type: 'echo_ok', echo })`)
   })
 
-  it.each(['.', 'nodes', 'data'])('that nodes write are gone in the next schedule, and those of the user stay: in %s', async (current) => {
+  it.each(['.', 'nodes', 'data'])("is reset between schedules and leaves the user's files unchanged, when run in %s", async (current) => {
     const source = programs.node(`
       import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
       import { homedir } from 'node:os'
@@ -73,7 +76,7 @@ describe('files', () => {
     expect(readFileSync(join(folder, 'data', 'more', 'log'), 'utf8')).toBe('of the user')
   })
 
-  it('of CommonJS are so wherever their copies are', async () => {
+  it('keeps a CommonJS program working when the temporary directory is inside an ES module package', async () => {
     const [source, temporary] = [join(folder, 'commonjs'), join(folder, 'temporary')]
     for (const one of [source, temporary]) mkdirSync(one)
     writeFileSync(join(temporary, 'package.json'), '{ "type": "module" }')
@@ -89,20 +92,20 @@ describe('files', () => {
     vi.unstubAllEnvs()
   })
 
-  it('that are arguments of an interpreter are found, also beside the folder', async () => {
+  it('includes a script that is passed to an interpreter, even from outside the working directory', async () => {
     const bin = programs.node(`node.on('echo', ({ echo }) => ({ type: 'echo_ok', echo }))`)
     for (const file of [`../../${basename(bin)}`, bin])
       expect(await run('node', 'echo', { folder: join(folder, 'data'), args: [file], clock: 'virtual' })).toBe(holds)
   })
 })
 
-describe('between nodes', () => {
+describe('messages between nodes', () => {
   it.each([
     ['a body without a type', `{"rumour":[1]}`],
-    ['a type that is no text', `{"type":7,"msg_id":"a"}`],
-    ['an answer to nobody', `{"type":"heard","in_reply_to":99}`],
-    ['nothing at all', `{}`],
-  ])('%s is in order', async (_, text) => {
+    ['a type that is not a string', `{"type":7,"msg_id":"a"}`],
+    ['an in_reply_to that matches no request', `{"type":"heard","in_reply_to":99}`],
+    ['an empty body', `{}`],
+  ])('may contain %s', async (_, text) => {
     const bin = raw(`const answer = ({ type, echo }, src) => {
       if (type !== 'echo') return undefined
       for (const one of all) if (one !== me) say(one, ${JSON.stringify(text)})
@@ -111,7 +114,7 @@ describe('between nodes', () => {
     expect(await run(bin, 'echo')).toBe(holds)
   })
 
-  it('nothing arrives before init, whatever a node sends as soon as it has its own', async () => {
+  it("never arrive before the receiver's init", async () => {
     const bin = raw(`const answer = ({ type, echo }) => {
       if (type === 'init') for (const one of all) if (one !== me) say(one, '{"type":"hello"}')
       if (me === undefined) process.exit(1)
@@ -121,8 +124,8 @@ describe('between nodes', () => {
   })
 })
 
-describe('a request that a node passes on', () => {
-  /** What a node other than n0 does with a request of a client; n0 answers it. */
+describe('a forwarded request', () => {
+  /** Writes a program in which n0 answers requests, and every other node runs `act` on them. */
   const passing = (act: string): string =>
     programs.node(`
       const answer = (dest, { echo, msg_id }) => node.send(dest, { type: 'echo_ok', echo, in_reply_to: msg_id })
@@ -134,7 +137,7 @@ describe('a request that a node passes on', () => {
       })`)
 
   it.each([
-    ['may be answered by the other one', `node.send('n0', { type: 'tell', client: src, request: body })`],
+    ['may be answered by another node', `node.send('n0', { type: 'tell', client: src, request: body })`],
     ['may keep the name of the client', `console.log(JSON.stringify({ src, dest: 'n0', body }))`],
   ])('%s', async (_, act) => {
     const { verdict, reason, operations } = await runMaelstrom({
@@ -147,7 +150,7 @@ describe('a request that a node passes on', () => {
     expect([verdict, reason, operations]).toEqual(['holds', 'no violation in 1 schedule', 8])
   })
 
-  it('to a service in the name of the client is answered by the service', async () => {
+  it("is answered by a service if it has the client's name as its sender", async () => {
     const bin = programs.node(`
       for (const type of ['read', 'write', 'cas'])
         node.on(type, (body, src) => {
@@ -157,7 +160,7 @@ describe('a request that a node passes on', () => {
     expect(await run(bin, 'lin-kv')).toBe(holds)
   })
 
-  it('in the name of a service reaches no other service', async () => {
+  it("is ignored by a service if it has another service's name as its sender", async () => {
     const bin = programs.node(`
       node.on('echo', ({ echo }) => {
         console.log(JSON.stringify({ src: 'seq-kv', dest: 'lin-kv', body: { type: 'read', key: 1, msg_id: 1 } }))
@@ -168,7 +171,7 @@ describe('a request that a node passes on', () => {
 })
 
 describe('integers beyond 2^53', () => {
-  it('are different identifiers, and the same one twice is found', async () => {
+  it('are compared exactly as unique IDs', async () => {
     const ids = (step: string): string =>
       raw(`let last = 9007199254740993n * 1024n
       const answer = ({ type }) => {
@@ -181,7 +184,7 @@ describe('integers beyond 2^53', () => {
     )
   })
 
-  it('keep their digits on the way to other nodes, to services and back', async () => {
+  it('keep their precision in messages to and from services', async () => {
     const bin = raw(`const asked = new Map()
     const answer = ({ type, msg_id, echo }, src, line) => {
       if (type === 'echo') {
@@ -199,7 +202,7 @@ describe('integers beyond 2^53', () => {
     expect(await run(bin, 'echo', { nodes: 1 })).toBe(holds)
   })
 
-  it('are offsets of logs', async () => {
+  it('work as log offsets', async () => {
     const bin = raw(`const log = []
     const first = 9007199254740993n
     const answer = ({ type, key, msg }, _, line) => {
@@ -216,7 +219,7 @@ describe('integers beyond 2^53', () => {
 })
 
 describe('an empty map', () => {
-  it('may be null in kafka, also instead of a list, and a null that hides a message is found', async () => {
+  it('may be null in kafka, as may an empty list, but a null that hides a message is a violation', async () => {
     const log = (isForgetful: boolean): string =>
       programs.node(`
         const logs = {}, committed = {}
@@ -239,7 +242,7 @@ describe('an empty list', () => {
   it.each([
     ['broadcast', 'messages'],
     ['g-set', 'value'],
-  ])('may be null in %s, and a null that hides an element is found', async (workload, name) => {
+  ])('may be null in %s, but a null that hides an element is a violation', async (workload, name) => {
     const set = (isForgetful: boolean): string =>
       programs.node(`
         const all = new Set()
@@ -254,8 +257,8 @@ describe('an empty list', () => {
   })
 })
 
-describe('services that may be late', () => {
-  /** Each node has its own sum in a service, and a read adds up all of them. */
+describe('weakly consistent services', () => {
+  /** Writes a counter in which each node stores its own sum in the service, and a read adds up all the sums. */
   const counter = (service: string, refresh: string): string =>
     programs.node(`
       let sum = 0, turn = 0
@@ -272,19 +275,19 @@ describe('services that may be late', () => {
         return { type: 'read_ok', value }
       })`)
 
-  it.each(['seq-kv', 'lww-kv'])('are so in the last reads, too: %s', async (service) => {
+  it.each(['seq-kv', 'lww-kv'])('can return stale values to final reads: %s', async (service) => {
     expect(await run(counter(service, ''), 'g-counter', { schedules: 20, ops: 20 })).toMatch(
       /^violated: the read at event \d+ by process c\d/,
     )
   })
 
-  it('are up to date for a node that has just written something new', async () => {
+  it('are up to date for a node that has just written a new value', async () => {
     const bin = counter('seq-kv', `await node.ask('seq-kv', { type: 'write', key: 'turn ' + node.id, value: ++turn })`)
     expect(await run(bin, 'g-counter', { schedules: 2, ops: 20 })).toBe('holds: no violation in 2 schedules')
   })
 
-  // On lww-kv, a write to a replica whose clock is behind may lose against an older one forever.
-  it('catch up with a node that reads now and then', async () => {
+  // This uses only seq-kv. On lww-kv, a write to a replica with a lagging clock can permanently lose to an older write.
+  it('become up to date for a node that reads periodically', async () => {
     const bin = programs.node(`
       let sum = 0
       const known = {}
@@ -301,7 +304,7 @@ describe('services that may be late', () => {
   })
 })
 
-describe('an answer', () => {
+describe('a malformed reply', () => {
   it.each([
     ['echo', `{ type: 'echo_ok' }`, 'echo_ok has no echo'],
     ['unique-ids', `{ type: 'generate_ok' }`, 'generate_ok has no id'],
@@ -315,7 +318,7 @@ describe('an answer', () => {
     ['txn-rw-register', `{ type: 'txn_ok' }`, 'txn_ok has no txn'],
     ['echo', `{ type: 'error', text: 'no' }`, 'error has no code'],
     ['echo', `{ type: 'error', code: 'busy' }`, 'expected the code of an error, a number, found'],
-  ])('of %s that lacks a field is refused by its name: %s', async (workload, answer, message) => {
+  ])('in %s is reported with the missing or invalid field: %s', async (workload, answer, message) => {
     const bin = programs.node(`
       for (const type of ['topology', 'echo', 'generate', 'broadcast', 'add', 'send', 'poll', 'commit_offsets', 'list_committed_offsets', 'read', 'write', 'cas', 'txn'])
         node.on(type, () => type === 'topology' ? { type: 'topology_ok' } : (${answer}))`)
@@ -324,14 +327,14 @@ describe('an answer', () => {
     expect(found).toContain(message)
   })
 
-  it('that does not say to what is refused, too', async () => {
+  it('without in_reply_to is reported', async () => {
     const bin = programs.node(`node.on('echo', (_, src) => { node.send(src, { type: 'echo_ok', echo: '' }) })`)
     expect(await run(bin, 'echo')).toMatch(/^violated: n\d sent a message with an invalid body.in_reply_to: /)
   })
 })
 
-describe('a run in which nothing could be found to be wrong', () => {
-  it.each(maelstromWorkloads)('is inconclusive, and so is its replay: %s, every request refused', async (workload) => {
+describe('a run in which no operation could reveal a violation', () => {
+  it.each(maelstromWorkloads)('is inconclusive, as is its replay, if every %s request is refused', async (workload) => {
     const bin = raw(`const answer = ({ type }) =>
       type === 'init' ? undefined : type === 'topology' ? '{"type":"topology_ok"' : '{"type":"error","code":9223372036854775807,"text":"no"'`)
     const options = { bin, workload, nodes: 1, clients: 1, schedules: 1 }
@@ -349,7 +352,7 @@ describe('a run in which nothing could be found to be wrong', () => {
     ['kafka', ['send']],
     ['g-set', ['read']],
     ['g-counter', ['read']],
-  ])('is inconclusive: %s, only %s answered', async (workload, answered) => {
+  ])('is inconclusive in %s if only %s is answered', async (workload, answered) => {
     const bin = programs.node(`
       let last = 0
       for (const type of ['add', 'send', 'poll', 'commit_offsets', 'list_committed_offsets', 'read', 'write', 'cas'])

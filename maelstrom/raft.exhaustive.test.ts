@@ -1,4 +1,4 @@
-/** That the usual fault of a Raft is found soon and shown in a few steps, and that the right one is called right. */
+/** Tests that a common Raft bug is found quickly and shrunk to a few steps, and that a correct Raft passes. */
 import { describe, expect, it } from 'vitest'
 import { seeded } from '../core/random.ts'
 import { isThorough } from '../core/testing/effort.ts'
@@ -24,9 +24,9 @@ function runner(program: string): (seed: number, scheduler?: DeliveryScheduler) 
   }
 }
 
-describe('a Raft', () => {
+describe('the example Raft nodes', () => {
   it.each(isThorough ? [1, 2, 3, 4, 5] : [1, 3])(
-    'whose followers take back what they have loses a write within 100 schedules, and in at most 30 steps: seed %i',
+    'lose a write within 100 schedules, shrunk to at most 30 steps, if followers truncate their logs: seed %i',
     async (first) => {
       const run = runner('lin-kv-raft-truncating.mjs')
       let seed = first * 1000
@@ -39,7 +39,7 @@ describe('a Raft', () => {
     },
   )
 
-  it('that is right passes', async () => {
+  it('pass 100 schedules if they are correct', async () => {
     const run = runner('lin-kv-raft.mjs')
     for (let seed = 1000; seed < 1100; seed++) expect(await run(seed)).toBeNull()
   })

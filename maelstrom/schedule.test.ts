@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { type MessageInFlight, Network } from './network.ts'
 import { type SchedulerView, similar, type TakenStep } from './schedule.ts'
 
-/** What arrives instead of the answer of the first operation, when these are on their way. */
+/** Returns the ID of the message from `pool` that approximate replay delivers in place of `message`. */
 function arrivesFor(message: string, pool: readonly MessageInFlight[]): string | null {
   const steps: readonly TakenStep[] = [
     { step: { do: 'invoke', client: 'c1', f: 'read', value: null }, newer: 0, cause: 3 },
@@ -15,7 +15,7 @@ function arrivesFor(message: string, pool: readonly MessageInFlight[]): string |
   return step?.do === 'deliver' ? step.message : null
 }
 
-describe('steps like those that were taken', () => {
+describe('approximate replay', () => {
   const network = new Network()
   const send = (type: string, cause: number): MessageInFlight =>
     network.post({ src: 'n0', dest: 'c1', body: { type } }, '', cause) as MessageInFlight
@@ -23,13 +23,13 @@ describe('steps like those that were taken', () => {
 
   it.each([
     ['the message of the same kind and cause', [answer, error, other], answer],
-    ['an answer of another type, if the same operation has caused it', [other, error], error],
-    ['one of its kind, if nothing goes back to the same', [other], other],
-  ])('deliver %s', (_, pool, expected) => {
+    ['a message of another type with the same route and cause', [other, error], error],
+    ['a message of the same kind if none has the same cause', [other], other],
+  ])('delivers %s', (_, pool, expected) => {
     expect(arrivesFor('n0>c1 read_ok 9', pool)).toBe(expected.id)
   })
 
-  it('are left out where there is no such message', () => {
+  it('skips a delivery if no message matches', () => {
     expect(arrivesFor('n0>c1 write_ok 1', [other])).toBeNull()
   })
 })

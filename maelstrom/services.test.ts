@@ -23,7 +23,7 @@ const calls: fc.Arbitrary<readonly Call[]> = fc
     }),
   )
 
-/** Each call by itself, one after the other, as a history. */
+/** Applies the calls to a service one after another, and returns the history. */
 function historyOf(name: string, all: readonly Call[], isPicked: boolean): readonly HistoryEvent<Value>[] {
   const asked = service(name)
   return all.flatMap(({ client, request, pick }, i) => {
@@ -53,24 +53,24 @@ const isViolatedAt = (name: string, level: LevelName): boolean => {
 }
 
 describe('the services', () => {
-  it.each(['lin-kv', 'seq-kv', 'lww-kv'])('%s is linearizable where every pick is 0', (name) => {
+  it.each(['lin-kv', 'seq-kv', 'lww-kv'])('%s is linearizable if every pick is 0', (name) => {
     fc.assert(fc.property(calls, levelHolds(name, false, 'linearizable')))
   })
 
-  it('lin-kv has no picks', () => {
+  it('lin-kv offers only one pick', () => {
     expect(service('lin-kv').picks('n1')).toBe(1)
   })
 
-  it('seq-kv is sequential whatever the picks, and not linearizable', () => {
+  it('seq-kv is sequentially consistent for all picks, but not linearizable', () => {
     fc.assert(fc.property(calls, levelHolds('seq-kv', true, 'sequential')))
     expect(isViolatedAt('seq-kv', 'linearizable')).toBe(true)
   })
 
-  it('lww-kv is not even sequential', () => {
+  it('lww-kv is not sequentially consistent', () => {
     expect(isViolatedAt('lww-kv', 'sequential')).toBe(true)
   })
 
-  it('lww-kv lets the later write win once all replicas have met', () => {
+  it('lww-kv returns the latest write once all replicas have merged', () => {
     const kv = service('lww-kv')
     const at = (replica: number): number => 1 + replica * 25
     expect(kv.apply('n1', { type: 'write', key: 'x', value: 'a' }, at(1))).toEqual({ type: 'write_ok' })
@@ -81,7 +81,7 @@ describe('the services', () => {
     expect(kv.apply('n3', { type: 'read', key: 'x' }, 0)).toEqual({ type: 'read_ok', value: 'b' })
   })
 
-  it('seq-kv never takes a client back behind what it has seen', () => {
+  it('seq-kv never returns a state older than one that the client has observed', () => {
     const kv = service('seq-kv')
     for (const value of [1, 2, 3]) kv.apply('n1', { type: 'write', key: 'x', value }, 0)
     expect(kv.apply('n2', { type: 'read', key: 'x' }, 1)).toEqual({ type: 'read_ok', value: 2 })
@@ -97,7 +97,7 @@ describe('the services', () => {
     ])
   })
 
-  it('compare values as a whole, create on demand, and say what they do not support', () => {
+  it('lin-kv compares values structurally, honours create_if_not_exists, and rejects unsupported requests', () => {
     const kv = service('lin-kv')
     const cas = { type: 'cas', key: ['k'], from: { a: [1] }, to: 2 }
     expect(kv.apply('n1', cas, 0)).toMatchObject({ code: 20 })

@@ -5,13 +5,13 @@ import { shrink } from './shrink.ts'
 
 const step = (name: string): ScheduleStep =>
   name.startsWith('call') ? { do: 'invoke', client: name, f: 'read', value: null } : { do: 'drop', message: name }
-/** Each goes back to itself. */
+/** Builds steps that are each their own cause. */
 const taken = (names: readonly string[]): readonly TakenStep[] => names.map((name, cause) => ({ step: step(name), newer: 0, cause }))
 const nameOf = ({ step: one }: TakenStep): string => (one.do === 'invoke' ? one.client : one.do === 'drop' ? one.message : '')
 const always = { runsMax: 10_000, mayGoOn: () => true }
 
 describe('shrinking', () => {
-  it('leaves exactly the steps that matter, wherever they are', async () => {
+  it('keeps exactly the necessary steps, wherever they are in the schedule', async () => {
     const names = fc.uniqueArray(
       fc.tuple(fc.constantFrom('call', 'lost'), fc.nat(99)).map(([kind, i]) => `${kind} ${i}`),
       { minLength: 1, maxLength: 40 },
@@ -28,13 +28,13 @@ describe('shrinking', () => {
     )
   })
 
-  it('takes over what a run says was possible', async () => {
+  it('continues from the steps that a run actually took', async () => {
     const attempt = async (steps: readonly TakenStep[]) => (steps.length > 0 ? { taken: steps.slice(0, 1) } : null)
     const { found } = await shrink({ taken: taken(['call 1', 'call 2', 'lost 1', 'lost 2']) }, attempt, always)
     expect(found.taken.map(nameOf)).toEqual(['call 1'])
   })
 
-  it('stops at the limit, and says that more might go', async () => {
+  it('stops at the run limit and reports that the result is not minimal', async () => {
     const { runs, isMinimal, found } = await shrink({ taken: taken(Array.from({ length: 50 }, (_, i) => `lost ${i}`)) }, async () => null, {
       ...always,
       runsMax: 7,

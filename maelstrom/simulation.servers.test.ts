@@ -1,4 +1,4 @@
-/** That a run with a virtual clock is determined by its seed, and by nothing else. */
+/** Tests that a run with the virtual clock depends only on its seed. */
 import { afterAll, describe, expect, it } from 'vitest'
 import { seeded } from '../core/random.ts'
 import { Guard } from '../io/reaper.ts'
@@ -17,7 +17,7 @@ afterAll(async () => {
   await guard.end()
 })
 
-/** Everything that Node gives a program of time and of chance. */
+/** A program that uses Node's various sources of time and randomness. */
 const bin = programs.node(`
   import { randomUUID, randomInt } from 'node:crypto'
   import { setTimeout as sleep } from 'node:timers/promises'
@@ -43,7 +43,7 @@ function run(seed: number): Promise<Simulated> {
 }
 
 describe('a run with a virtual clock', () => {
-  it('is the same for the same seed, message by message, whatever its nodes do with time and chance', async () => {
+  it('produces the same messages for the same seed, even if nodes use clocks and random numbers', async () => {
     const [first, second, other] = [await run(7), await run(7), await run(8)]
     expect(first.fault).toBeNull()
     const steps = new Set(first.log.map(({ step }) => step.do))
@@ -52,7 +52,7 @@ describe('a run with a virtual clock', () => {
     expect(other.log).not.toEqual(first.log)
   })
 
-  it('is repeated by the steps that were taken', async () => {
+  it('is reproduced by replaying its steps', async () => {
     const first = await run(3)
     const again = await simulate(
       { workload: linKv, nodes: nodesOf(3), clock: 'virtual', clients: 3, operations: [] },
@@ -61,7 +61,7 @@ describe('a run with a virtual clock', () => {
     expect(again).toEqual(first)
   })
 
-  it('takes no time of its own: an hour of the nodes passes within the time limit of this test', async () => {
+  it('simulates an hour without waiting for it', async () => {
     const slow = programs.node(`
       node.on('read', () => new Promise((resolve) => setTimeout(() => resolve({ type: 'read_ok', value: Date.now() }), 3_600_000)))
       node.on('write', () => ({ type: 'write_ok' }))`)

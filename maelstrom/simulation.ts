@@ -1,6 +1,10 @@
 /**
- * One run of a workload on nodes, with us as the network, the services and the clients: a scheduler decides step by step what happens.
- * When it has had enough, the network heals, everything on its way arrives in order, and where the workload wants it every node is read.
+ * One run of a workload, in which this process plays the network, the services and the clients. A run has four phases:
+ *
+ * 1. Setup: each node receives `init` and the workload's setup message.
+ * 2. Schedule: a scheduler chooses each step.
+ * 3. Recovery: the network heals, and the remaining messages are delivered in order.
+ * 4. Final reads, on every node, if the workload has any.
  */
 import type { HistoryEvent, Value } from '../properties/index.ts'
 import type { SimulatedClient } from './clients.ts'
@@ -10,51 +14,52 @@ import type { MessageInFlight } from './network.ts'
 import type { DeliveryScheduler, SchedulerView, ScheduleStep, TakenStep } from './schedule.ts'
 import type { ClientRequest } from './workloads/workload.ts'
 
-/** The nodes are killed at the end. */
+/** The options of one run. The nodes are killed when it ends. */
 export interface SimulationOptions extends ClusterOptions {
   readonly clients: number
-  /** What clients do, if the scheduler lets them; dealt out one after the other. */
+  /** The operations available to the scheduler, assigned to the clients round-robin. */
   readonly operations: readonly ClientRequest[]
-  /** How many of these clients want to be done with; all of them by default. The others replace those that are refused. */
+  /** The number of operations to complete; all of them by default. The rest replace those that are refused. */
   readonly wanted?: number
-  /** Waits for all answers at the end, although nodes only repeat themselves, as schedules of versions 1 and 2 do. */
+  /** Disables ending recovery early when the nodes only repeat messages. Schedules of versions 1 and 2 require this. */
   readonly waitsLong?: boolean
   readonly signal?: AbortSignal
 }
 
+/** The record of one run. */
 export interface Simulated {
-  /** What the scheduler has decided. */
+  /** The steps that the scheduler chose. */
   readonly steps: readonly ScheduleStep[]
-  /** The same, with what it stands for in similar runs. */
+  /** The scheduler's steps, with the information that shrinking needs. */
   readonly taken: readonly TakenStep[]
-  /** The messages that moved, of the whole run. */
+  /** Every step after setup, including recovery and the final reads. */
   readonly log: readonly LogEntry[]
   readonly history: readonly HistoryEvent<Value>[]
   readonly nodeOf: ReadonlyMap<string, string>
   readonly finalFrom: number
-  /** Whether all nodes have said that they are there. */
+  /** Whether all nodes acknowledged the setup messages. */
   readonly isSetUp: boolean
-  /** Why it ended early. */
+  /** The node fault that ended the run early, if any. */
   readonly fault: NodeFault | null
   readonly interrupted: boolean
-  /** Of operations that ended in an error, by its text. */
+  /** The number of operations that ended in each error, by error text. */
   readonly errors: ReadonlyMap<string, number>
 }
 
-/** How long a node gets to say that it is there; many start at once where they have clocks of their own. */
+/** The timeout for a setup message, in milliseconds. It is longer with real clocks, because many nodes start concurrently. */
 const startingMax = { virtual: 15_000, real: 30_000 } as const
-/** How long a schedule goes on without an operation that is done, so that nodes which have no leader do not take forever. */
+/** A schedule ends after this many milliseconds without a finished operation, so that a leaderless cluster cannot run forever. */
 const idleMax = { virtual: Number.POSITIVE_INFINITY, real: 12_000 } as const
-/** How long everything gets to arrive after the network has healed, as in Maelstrom: many nodes tell others what they know every 5 s. */
+/** The length of recovery in milliseconds, as in Maelstrom. Many programs gossip only every 5 s. */
 const recoveryMax = 10_000
-/** How much of it passes at once. */
+/** The minimum time advance during recovery, in milliseconds. */
 const recoveryStep = { virtual: 500, real: 50 } as const
-/** Times in a row that clients wait for nodes which only repeat themselves. */
+/** Recovery may end early after this many rounds that deliver only messages seen before. */
 const repetitionsMax = 8
-/** Messages that arrive without time passing before nodes are taken to talk forever. */
+/** The maximum number of deliveries without advancing time, in case the nodes never stop sending. */
 const pumpMax = 3000
 
-/** A message without its numbers. */
+/** Returns a key for a message that ignores its message IDs. */
 function contentOf({ src, dest, body: { msg_id: _, in_reply_to: __, ...body } }: Message): string {
   return `${src} ${dest} ${bodyJson(body)}`
 }
@@ -67,7 +72,7 @@ export async function simulate(options: SimulationOptions, scheduler: DeliverySc
 class NodeSimulation {
   readonly #options: SimulationOptions
   readonly #cluster: SimulatedCluster
-  /** Of messages that arrived at the end: what they said. */
+  /** The keys of the messages delivered during recovery. */
   readonly #said = new Set<string>()
 
   constructor(options: SimulationOptions) {
@@ -80,7 +85,7 @@ class NodeSimulation {
     let isSetUp = false
     let finalFrom = Number.POSITIVE_INFINITY
     const { signal, clock } = this.#options
-    // Whatever a node is doing, it does not do it for longer than it may.
+    // Kill the nodes on abort, so that a busy node cannot delay it.
     const stop = (): void => void this.#kill()
     signal?.addEventListener('abort', stop)
     try {
@@ -125,7 +130,7 @@ class NodeSimulation {
     return this.#options.signal?.aborted === true
   }
 
-  /** Tells each node who it is; the schedule begins after that. */
+  /** Initializes the nodes and creates the clients. These steps are not part of the schedule. */
   async #begin(): Promise<void> {
     const { workload, clients } = this.#options
     const names = this.#cluster.names
@@ -136,7 +141,7 @@ class NodeSimulation {
     this.#cluster.log.length = 0
   }
 
-  /** Sends all requests before anything else arrives: no node hears from another one before its own `init`. */
+  /** Sends all requests before delivering any, so that no node receives a peer's message before its own `init`. */
   async #setUp(requests: readonly { readonly node: string; readonly body: Body }[]): Promise<void> {
     const sent = requests.map(({ node, body }) => ({ node, type: body.type, request: this.#cluster.ask(node, body) }))
     for (const { node, type, request } of sent) await this.#acknowledged(node, String(type), request)
@@ -186,7 +191,7 @@ class NodeSimulation {
     return operations[client.requests * clients + this.#cluster.clients.all.indexOf(client)] ?? null
   }
 
-  /** Of nodes and of clients that wait; where nodes have clocks of their own, a while. */
+  /** Returns the milliseconds until the next node timer or client timeout. With real clocks, returns a fixed polling interval. */
   #nextTimer(): number | null {
     if (!this.#cluster.isVirtual) return recoveryStep.real
     const waits = this.#cluster.clients.all.flatMap(({ open }) =>
@@ -198,7 +203,7 @@ class NodeSimulation {
     return Math.min(...waits)
   }
 
-  /** Lets everything arrive, in the order in which it was sent. */
+  /** Delivers the messages in flight in send order, holding back those between nodes until the receiver is initialized. */
   async #pump(): Promise<void> {
     if (!this.#cluster.isVirtual) this.#cluster.collect()
     for (let i = 0; i < pumpMax && !this.#isInterrupted; i++) {
@@ -212,7 +217,7 @@ class NodeSimulation {
     }
   }
 
-  /** Heals the network and lets time pass until nothing is left to happen. */
+  /** Heals the network and runs the recovery phase. */
   async #close(): Promise<void> {
     const { final } = this.#options.workload
     if (this.#cluster.network.isParted) await this.#cluster.take({ do: 'heal' })

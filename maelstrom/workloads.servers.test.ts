@@ -1,4 +1,4 @@
-/** Each workload with a program that is right and one that is not. */
+/** Tests each workload with a correct and a faulty program. */
 import { afterAll, describe, expect, it } from 'vitest'
 import { runMaelstrom } from './maelstrom.ts'
 import { Programs } from './testing/node-programs.ts'
@@ -9,7 +9,7 @@ afterAll(() => programs.remove())
 const run = (bin: string, workload: string, more: { readonly level?: string; readonly schedules?: number } = {}) =>
   runMaelstrom({ bin, workload, ops: 12, schedules: 2, drops: 1, partitions: 1, shrinkRuns: 0, ...more })
 
-/** Every node adds up what it was told, and tells the others its own sum now and then. */
+/** Writes a counter in which each node periodically sends its own sum to the others, which apply `merge`. */
 const counter = (merge: string): string =>
   programs.node(`
     const sums = {}
@@ -18,7 +18,7 @@ const counter = (merge: string): string =>
     node.on('sum', ({ sum }, src) => { sums[src] = ${merge} })
     setInterval(() => { for (const other of node.others) node.send(other, { type: 'sum', sum: sums[node.id] ?? 0 }) }, 500)`)
 
-/** Logs in a service, a list for each key. */
+/** Writes a log that stores one list per key in lin-kv. */
 const logs = (append: string): string =>
   programs.node(`
     const load = async (key) => (await node.ask('lin-kv', { type: 'read', key })).value
@@ -50,7 +50,7 @@ describe.each([
       if (type === 'cas_ok') return { type: 'send_ok', offset: before.length }`),
   ],
 ])('%s', (workload, bin) => {
-  it('holds of a right program', async () => {
+  it('holds for a correct program', async () => {
     const { verdict, reason, operations } = await run(bin, workload)
     expect([verdict, reason]).toEqual(['holds', 'no violation in 2 schedules'])
     expect(operations).toBeGreaterThan(12)
@@ -80,7 +80,7 @@ describe.each([
     /^offset \d+ of k\d holds \d+ for process c\d, who sent it, but offset \d+ of k\d holds \d+ for process c\d/,
   ],
 ])('%s', (workload, bin, reason) => {
-  it('is violated by a wrong program', async () => {
+  it('is violated by a faulty program', async () => {
     const result = await run(bin, workload, { schedules: 10 })
     expect([result.verdict, result.run?.wrong]).toEqual(['violated', 'consistency'])
     expect(result.reason).toMatch(reason)
@@ -88,7 +88,7 @@ describe.each([
 })
 
 describe('txn-rw-register', () => {
-  /** Everything is one value in a service; a transaction that reads alone may be served by an old one. */
+  /** Writes a store that keeps all registers in one value of the service. Read-only transactions see whatever state the service returns. */
   const registers = (service: string): string =>
     programs.node(`
       node.on('txn', async ({ txn }) => {
@@ -100,20 +100,20 @@ describe('txn-rw-register', () => {
         return type === 'cas_ok' ? { type: 'txn_ok', txn: done } : { type: 'error', code: 30, text: 'conflict' }
       })`)
 
-  it('is judged strictly, or at the level that is asked for', async () => {
+  it('is checked for strict serializability by default, or at the requested level', async () => {
     const strict = await run(registers('seq-kv'), 'txn-rw-register', { schedules: 30 })
     expect([strict.verdict, strict.run?.wrong, strict.document?.level]).toEqual(['violated', 'consistency', 'strict-serializable'])
     const weak = await run(registers('seq-kv'), 'txn-rw-register', { schedules: strict.schedules, level: 'read-committed' })
     expect([weak.verdict, weak.schedules]).toEqual(['holds', strict.schedules])
   })
 
-  it('holds of a right program', async () => {
+  it('holds for a correct program', async () => {
     expect((await run(registers('lin-kv'), 'txn-rw-register')).verdict).toBe('holds')
   })
 })
 
 describe('txn-list-append', () => {
-  // Transactions that only read may be served by an old state.
+  // Read-only transactions may see a stale state.
   const bin = programs.node(`
     node.on('txn', async ({ txn }) => {
       const { value: before } = await node.ask('seq-kv', { type: 'read', key: 'all' })
@@ -128,7 +128,7 @@ describe('txn-list-append', () => {
       return type === 'cas_ok' ? { type: 'txn_ok', txn: done } : { type: 'error', code: 30, text: 'conflict' }
     })`)
 
-  it('is judged strictly, or at the level that is asked for', async () => {
+  it('is checked for strict serializability by default, or at the requested level', async () => {
     const strict = await run(bin, 'txn-list-append', { schedules: 20 })
     expect([strict.verdict, strict.document?.level]).toEqual(['violated', 'strict-serializable'])
     expect(strict.reason).toMatch(/real-time/)

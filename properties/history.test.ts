@@ -10,8 +10,8 @@ const event = (index: number, process: number, type: HistoryEvent['type'], f = '
   value: null,
 })
 
-describe('the operations of a history', () => {
-  it('are invocations with their completions, in the order of invocation', () => {
+describe('operations', () => {
+  it('pairs invocations with their completions, in invocation order', () => {
     const history = [event(0, 1, 'invoke'), event(1, 2, 'invoke'), event(2, 2, 'ok'), event(3, 1, 'fail'), event(4, 2, 'invoke')]
     expect(operations(history).map(({ invocation, completion }) => [invocation.index, completion?.index ?? null])).toEqual([
       [0, 3],
@@ -20,17 +20,17 @@ describe('the operations of a history', () => {
     ])
   })
 
-  it('of a process that crashed stay its last', () => {
+  it('rejects an invocation by a process that has crashed', () => {
     const history = [event(0, 1, 'invoke', 'write'), event(1, 1, 'info', 'write'), event(2, 1, 'invoke')]
     expect(() => operations(history)).toThrow('event 2: process 1 invokes read while its write is open')
   })
 
-  it('need an invocation to be completed, and are not completed twice', () => {
+  it('rejects a completion without an invocation, and a second completion', () => {
     expect(() => operations([event(0, 1, 'ok')])).toThrow('event 0: process 1 completes read, which it did not invoke')
     expect(() => operations([event(0, 1, 'invoke'), event(1, 1, 'ok'), event(2, 1, 'ok')])).toThrow('event 2')
   })
 
-  it('are read as strictly as those of files', () => {
+  it('rejects an unknown event type and a result in a field other than value', () => {
     const done = { ...event(1, 1, 'ok'), type: 'done' } as unknown as HistoryEvent
     expect(() => operations([event(0, 1, 'invoke'), done])).toThrow('event 1: its type is "done"; expected invoke, ok, fail or info')
     const { value: _, ...without } = event(1, 1, 'ok')
@@ -38,7 +38,7 @@ describe('the operations of a history', () => {
     expect(() => operations([event(0, 1, 'invoke'), misnamed])).toThrow('event 1: it has no value, but "result"; rename that to value')
   })
 
-  it('are as many as were invoked, whatever the interleaving', () => {
+  it('returns one operation per invocation for any interleaving', () => {
     fc.assert(
       fc.property(fc.array(fc.nat({ max: 3 }), { maxLength: 60 }), (processes) => {
         const open = new Set<number>()

@@ -34,8 +34,8 @@ function read(rows: readonly Row[], reading?: Reading, spec: unknown = casRegist
   )
 }
 
-describe('the operations of a history', () => {
-  it('have their argument, result, interval and times', () => {
+describe('operationsOf', () => {
+  it("returns each operation's argument, result, interval and timestamps", () => {
     const [operation] = operationsOf(events([3, 'invoke', 'cas', [1, 2]], [3, 'ok', 'cas', true]), casRegister as unknown as Spec)
     expect(operation).toEqual({
       id: 0,
@@ -52,7 +52,7 @@ describe('the operations of a history', () => {
     })
   })
 
-  it('run for ever after a crash, or where they never returned', () => {
+  it('gives crashed and pending operations an infinite return', () => {
     expect(
       read([
         [0, 'invoke', 'write', 1],
@@ -62,7 +62,7 @@ describe('the operations of a history', () => {
     ).toEqual(['0 write undefined info 0-Infinity', '1 write undefined info 1-Infinity'])
   })
 
-  it('are not those of observers that crashed: they say nothing', () => {
+  it('omits crashed and pending observers', () => {
     expect(
       read([
         [0, 'invoke', 'read'],
@@ -73,10 +73,10 @@ describe('the operations of a history', () => {
   })
 
   it.each<[string, Reading, string[]]>([
-    ['did not happen, unless told', {}, []],
-    ['were observed to fail where all were', { fail: 'observed' }, ['0 cas undefined fail 0-1', '1 write undefined fail 2-3']],
-    ['were observed to fail by name', { fail: { cas: 'observed' } }, ['0 cas undefined fail 0-1']],
-  ])('that failed %s', (_, reading, expected) => {
+    ['had no effect by default', {}, []],
+    ['are all observed if fail is observed', { fail: 'observed' }, ['0 cas undefined fail 0-1', '1 write undefined fail 2-3']],
+    ['are observed for the listed operations only', { fail: { cas: 'observed' } }, ['0 cas undefined fail 0-1']],
+  ])('interprets failed operations: they %s', (_, reading, expected) => {
     expect(
       read(
         [
@@ -90,7 +90,7 @@ describe('the operations of a history', () => {
     ).toEqual(expected)
   })
 
-  it('that failed for a reason were not even tried', () => {
+  it('omits a failure with a keyword reason, even if failures are observed', () => {
     expect(
       read(
         [
@@ -102,14 +102,14 @@ describe('the operations of a history', () => {
     ).toEqual([])
   })
 
-  it('that observed null saw it, or nobody knows what they saw', () => {
+  it('omits a read of null only if nil is unknown', () => {
     const rows: Row[] = [
       [0, 'invoke', 'read'],
       [0, 'ok', 'read', null],
     ]
     expect(read(rows)).toEqual(['0 read null ok 0-1'])
     expect(read(rows, { nil: 'unknown' })).toEqual([])
-    // A dequeue changes the queue whatever it returned.
+    // A dequeue is retained, because it changes the queue whatever it returned.
     expect(
       read(
         [
@@ -136,13 +136,13 @@ describe('the operations of a history', () => {
       [minPriorityQueue, 'insert', 5],
       [fencedLock, 'use', 5],
     ].map(([spec, f, value]) => [spec as Spec, f as string, value as Value]),
-  )('of $0.name called with nil, $1 has the argument that its completion names', (spec, f, value) => {
+  )('takes the argument from the completion if $1 of $0.name is invoked with nil', (spec, f, value) => {
     const inputs = (type: 'ok' | 'info', end: Value, reading: Reading = { nil: 'unknown' }) =>
       operationsOf(events([0, 'invoke', f], [0, type, f, end]), spec, reading).map(({ input }) => input)
     expect(inputs('ok', value)).toEqual([value])
     expect(inputs('info', value)).toEqual([value])
     expect(inputs('info', ':timed-out')).toEqual([null])
-    // What a client got back from a write of null is no argument.
+    // If nil is a value, the completion's value is not taken as the argument.
     const withNull = (): Value[] => inputs('ok', value, { nil: 'value' })
     if (['cas', 'txn', 'insert', 'use'].includes(f)) expect(withNull).toThrow(`${f} takes`)
     else expect(withNull()).toEqual([null])
@@ -157,12 +157,12 @@ describe('the operations of a history', () => {
       [log, 'append', 5],
       [bank, 'read', { a: 5 }],
     ].map(([spec, f, value]) => [spec as Spec, f as string, value as Value]),
-  )('of $0.name called with nil, $1 keeps its result apart', (spec, f, value) => {
+  )('keeps the completion as the result if $1 of $0.name is invoked with nil', (spec, f, value) => {
     const [operation] = operationsOf(events([0, 'invoke', f], [0, 'ok', f, value]), spec, { nil: 'unknown' })
     expect(operation).toMatchObject({ input: null, output: value })
   })
 
-  it('are numbered anew without reads of what nothing wrote, where those are ignored', () => {
+  it('drops reads of unwritten values and renumbers the rest if neverWritten is ignored', () => {
     const rows: Row[] = [
       [0, 'invoke', 'read'],
       [0, 'ok', 'read', 9],
@@ -179,7 +179,7 @@ describe('the operations of a history', () => {
     ]
     const kept = read(rows, { neverWritten: 'ignored' })
     expect(kept).toEqual([
-      // Somebody must have written the 7.
+      // A synthetic write of the 7 that the compare-and-set read.
       '0 write undefined info -1-Infinity',
       ...['1 write 1 ok 2-3', '2 read 1 ok 4-5', '3 cas [7,8] ok 6-7', '4 read 8 ok 8-9', '5 read null ok 10-11'],
     ])
@@ -207,7 +207,7 @@ describe('the operations of a history', () => {
         [0, 'ok', 'write'],
       ],
     ],
-  ])('are refused: %s', (message, rows) => {
+  ])('rejects a malformed history: %s', (message, rows) => {
     expect(() => read(rows)).toThrow(HistoryError)
     expect(() => read(rows)).toThrow(message)
   })

@@ -10,7 +10,7 @@ const returning = (outcome: () => unknown) => defineSpec<Value>({ name: 'bag', i
 
 const expected = '{ state, returns }, several of them, or a string'
 
-describe('what an operation gives', () => {
+describe('outcome validation', () => {
   it.each<[string, () => unknown]>([
     ['gives an outcome with the unknown field "retuns"; did you mean "returns"?', () => ({ state: [], retuns: 1 })],
     ['gives an outcome with the unknown field "sate"; did you mean "state"?', () => [{ returns: 3 }, { sate: [], returns: 1 }]],
@@ -27,7 +27,7 @@ describe('what an operation gives', () => {
     ],
     [`gives undefined as its outcome; expected ${expected}`, () => undefined],
     [`gives "empty" as its outcome; expected ${expected}`, () => ['empty']],
-  ])('is refused where it would allow every result: %s', (message, take) => {
+  ])('rejects a malformed outcome: %s', (message, take) => {
     const check = (): unknown => judge(recorded('0 take, 0 ok 3'), returning(take))
     expect(check).toThrow(HistoryError)
     expect(check).toThrow(`bag: take ${message}`)
@@ -41,7 +41,7 @@ describe('what an operation gives', () => {
     ['gives a sentence', (output) => output === 1 || 'it should be 1'],
     ['gives no truth value', () => []],
     ['threw "boom"', raise],
-  ])('may be a test of the result, which has to answer: %s', (why, returns) => {
+  ])('rejects a returns predicate that %s', (why, returns) => {
     const check = (): unknown =>
       judge(
         recorded('0 take, 0 ok 3'),

@@ -6,7 +6,7 @@ import { defineSpec, type Spec } from './spec.ts'
 import { specs } from './specs/index.ts'
 import { type VerifyOptions, verify } from './verify.ts'
 
-/** One client's operations, one after the other: name, argument, result. */
+/** Builds a sequential history of one client from rows of name, argument and result. */
 function history(...rows: readonly (readonly [f: string, input: Value, output?: Value])[]): HistoryEvent<Value>[] {
   return rows.flatMap(([f, input, output = null], i) => [
     { index: 2 * i, process: 0, type: 'invoke', f, value: input, time: 20 * i },
@@ -22,7 +22,7 @@ function judged(name: string, events: readonly HistoryEvent[], options: VerifyOp
   return verify(events, named(name), options).verdict
 }
 
-describe('values of another shape are refused', () => {
+describe('signature validation', () => {
   it.each<[model: string, f: string, input: Value, output: Value, message: string]>([
     ['register', 'read', 'x', 1, 'event 0: read takes no argument (the key of an event names its object), found x'],
     ['register', 'write', 1, false, 'event 1: write returns anything but false'],
@@ -68,7 +68,7 @@ describe('values of another shape are refused', () => {
     ['bank', 'transfer', ['a', 'b', 5], null, 'event 0: transfer takes a record {from, to, amount}'],
     ['bank', 'transfer', { from: 'a', to: 'b', amount: '5' }, null, 'event 0: transfer takes a record'],
     ['bank', 'read', null, [10, 10], 'event 1: read returns a record of balances'],
-  ])('%s: %s %j = %j', (model, f, input, output, message) => {
+  ])('rejects %s: %s %j = %j', (model, f, input, output, message) => {
     const events = history([f, input, output])
     expect(() => verify(events, named(model))).toThrow(message)
     expect(() => verify(events, named(model), { level: 'sequential' })).toThrow(`choose another model than ${model}`)
@@ -78,7 +78,7 @@ describe('values of another shape are refused', () => {
     }).toThrow(message)
   })
 
-  it('but not what nobody looks at: the result of a failure, and what a read that crashed was asked for', () => {
+  it('ignores the result of a failed operation and the argument of a crashed read', () => {
     const events = history(['cas', [0, 1]], ['read', 'x'], ['write', 1])
     const ends = ['fail', 'info', 'ok'] as const
     expect(
@@ -94,7 +94,7 @@ describe('values of another shape are refused', () => {
   })
 })
 
-describe('what clients return where there is nothing to tell', () => {
+describe('acknowledgements', () => {
   it.each<[string, string, Value, readonly Value[]]>([
     ['register', 'write', 1, [null, 1, true, 'OK', { rows: 1 }]],
     ['register', 'write', false, [false]],
@@ -105,7 +105,7 @@ describe('what clients return where there is nothing to tell', () => {
     ['queue', 'enqueue', 1, [null, 1, true, 7]],
     ['fenced-lock', 'acquire', 'client 1', [null, 4]],
     ['semaphore', 'acquire', null, [null, true]],
-  ])('%s: %s %j is fine with each of %j', (model, f, input, outputs) => {
+  ])('%s: %s %j accepts each of the results %j', (model, f, input, outputs) => {
     for (const output of outputs) expect(judged(model, history([f, input, output])), JSON.stringify(output)).toBe('holds')
   })
 
@@ -115,18 +115,15 @@ describe('what clients return where there is nothing to tell', () => {
     ['semaphore', 'acquire', 1],
     ['queue', 'enqueue', 1],
     ['bank', 'transfer', { from: 'a', to: 'b', amount: 1 }],
-  ])(
-    '%s: %s that returned false was refused: it did not happen, which leaves nothing to judge, or was observed to fail',
-    (model, f, input) => {
-      const events = history([f, input, false])
-      expect(verify(events, named(model))).toMatchObject({ verdict: 'unknown', operations: 0 })
-      const initial = model === 'bank' ? { a: 1, b: 0 } : undefined
-      expect(judged(model, events, { reading: { fail: 'observed' }, ...(initial && { initial }) })).toBe('violated')
-    },
-  )
+  ])('%s: %s that returns false is treated as a failure', (model, f, input) => {
+    const events = history([f, input, false])
+    expect(verify(events, named(model))).toMatchObject({ verdict: 'unknown', operations: 0 })
+    const initial = model === 'bank' ? { a: 1, b: 0 } : undefined
+    expect(judged(model, events, { reading: { fail: 'observed' }, ...(initial && { initial }) })).toBe('violated')
+  })
 })
 
-it('an initial state may stand in any order, and name an element twice', () => {
+it('the initial state of a set or priority queue is sorted, and that of a set is deduplicated', () => {
   const verdict = (model: string, initial: Value, f: string, ...outputs: readonly Value[]): string =>
     judged(model, history(...outputs.map((output) => [f, null, output] as const)), { initial })
   expect(verdict('grow-only-set', ['b', 'a', 'b'], 'read', ['a', 'b'])).toBe('holds')
@@ -137,7 +134,7 @@ it('an initial state may stand in any order, and name an element twice', () => {
   expect(verdict('queue', [3, 1], 'dequeue', 3, 1)).toBe('holds')
 })
 
-describe('an initial state of another shape', () => {
+describe('an initial state of the wrong shape', () => {
   it.each<[string, Value]>([
     ['counter', '5'],
     ['set', 5],
@@ -146,21 +143,21 @@ describe('an initial state of another shape', () => {
     ['semaphore', 'two'],
     ['bank', [10, 10]],
     ['multi-register', 0],
-  ])('is refused: %s from %j', (model, initial) => {
+  ])('is rejected for %s: %j', (model, initial) => {
     expect(() => verify([], named(model), { initial })).toThrow(`initial: a ${model} starts with`)
     expect(() => new LinearizabilityStream(named(model), { reading: { initial } })).toThrow(`a ${model} starts with`)
   })
 })
 
-describe('specifications of users', () => {
+describe('user-defined specifications', () => {
   const operations = { read: (value: Value) => ({ returns: value }), write: (_: Value, value: Value) => ({ state: value }) }
 
-  it('take anything unless they declare what', () => {
+  it('accept any values if they declare no signatures', () => {
     const spec = defineSpec<Value>({ name: 'anything', initial: null, operations })
     expect(verify(history(['write', { a: 1 }, false], ['read', 'x', { a: 1 }]), spec).verdict).toBe('holds')
   })
 
-  it('declare it as those of the library do', () => {
+  it('can declare signatures like the built-in ones', () => {
     const even = { expected: 'an even number', fits: (value: Value) => typeof value === 'number' && value % 2 === 0 }
     const spec = defineSpec<Value>({
       name: 'even',

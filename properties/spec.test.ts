@@ -7,7 +7,7 @@ import { recorded } from './testing/recorded.ts'
 import { verdictOf } from './testing/verdict-of.ts'
 import { judge } from './verify.ts'
 
-/** As long as one of one's own has to be. */
+/** A minimal user-defined register. */
 const own = defineSpec<Value>({
   name: 'register',
   initial: null,
@@ -18,8 +18,8 @@ const own = defineSpec<Value>({
   observers: ['read'],
 })
 
-describe("a specification of one's own", () => {
-  it('in ten lines is a register', () => {
+describe('a user-defined specification', () => {
+  it('can check a register', () => {
     expect(verdictOf(own, '0 write 1, 1 read, 0 ok, 1 ok null, 1 read, 1 ok 1')).toBe('holds')
     expect(verdictOf(own, '0 write 1, 1 read, 0 ok, 1 ok 1, 1 read, 1 ok null')).toBe('violated')
   })
@@ -48,11 +48,11 @@ describe("a specification of one's own", () => {
     ['violated', '0 cheat 5, 0 ok, 0 cheat 5, 0 ok'],
     ['holds', '0 break, 0 fail'],
     ['violated', '0 break, 0 ok'],
-  ])('may be nondeterministic, refuse and fail: %s: %s', (verdict, history) => {
+  ])('can be nondeterministic, illegal in a state, or fail: %s: %s', (verdict, history) => {
     expect(verdictOf(die, history)).toBe(verdict)
   })
 
-  it('says in its own words why an operation cannot happen', () => {
+  it('supplies its own reasons in explanations', () => {
     const sentence = (history: string): string => {
       const { decision } = judge(recorded(history), die)
       return decision.verdict === 'violated' ? decision.sentence : decision.verdict
@@ -61,20 +61,20 @@ describe("a specification of one's own", () => {
     expect(sentence('0 break, 0 ok')).toContain('it is made of steel')
   })
 
-  it('starts from another state where told', () => {
+  it('can be given another initial state with withInitialState', () => {
     expect(verdictOf(withInitialState(own, 7), '0 read, 0 ok 7')).toBe('holds')
     expect(own.initial).toBeNull()
     expect(() => withInitialState(own, new Date() as unknown as Value)).toThrow('initial is a Date')
   })
 
-  it('is recognized, also one of another copy of the package', () => {
+  it('is recognized by isSpec, even if it comes from another copy of the package', () => {
     expect([...specs.values()].every(isSpec)).toBe(true)
     expect(isSpec({ ...own })).toBe(true)
     expect([null, 'register', {}, { name: 'a', operations: {} }].some(isSpec)).toBe(false)
   })
 })
 
-describe('a specification that is wrong', () => {
+describe('an invalid specification', () => {
   it.each<[string, () => unknown]>([
     ['empty has no operations', () => defineSpec({ name: 'empty', initial: null, operations: {} })],
     [
@@ -85,7 +85,7 @@ describe('a specification that is wrong', () => {
       'dated.initial is a Date',
       () => defineSpec({ name: 'dated', initial: new Date(0) as unknown as Value, operations: { read: () => ({}) } }),
     ],
-  ])('is refused: %s', (message, define) => {
+  ])('is rejected by defineSpec: %s', (message, define) => {
     expect(define).toThrow(HistoryError)
     expect(define).toThrow(message)
   })
@@ -111,26 +111,26 @@ describe('a specification that is wrong', () => {
     ],
     ['wrong: go is declared an observer but changes the state', wrong(() => ({ state: 2 }), ['go'])],
     ['a state of wrong is a Map', wrong(() => ({ state: new Map() as unknown as Value }))],
-  ])('is told so when it is used: %s', (message, run) => {
+  ])('is reported during a check: %s', (message, run) => {
     expect(run).toThrow(HistoryError)
     expect(run).toThrow(message)
   })
 
-  it('is told so where its functions do something else each time', () => {
+  it('is reported if its operations are impure', () => {
     let calls = 0
     expect(wrong(() => ({ returns: calls++ === 0 ? 3 : 4 }))).toThrow(
       'wrong is impure: when its operations ran again, go 3 → 3 by process 0 cannot happen there; use no random numbers',
     )
   })
 
-  it('may not change the state where the client observed a failure', () => {
+  it('is reported if a fail outcome changes the state', () => {
     const spec = defineSpec<Value>({ name: 'wrong', initial: 0, operations: { go: () => ({ completes: 'fail', state: 1 }) } })
     expect(() => judge(recorded('0 go, 0 fail'), spec)).toThrow('wrong: go completes with fail but changes the state')
   })
 })
 
-describe('the types', () => {
-  it('know the state, and check what is returned', () => {
+describe('the types of defineSpec', () => {
+  it('infer the state type and reject invalid outcomes', () => {
     expectTypeOf(
       defineSpec({ name: 'n', initial: 0, operations: { add: (n, by: number) => ({ state: n + by }) } }).initial,
     ).toEqualTypeOf<number>()

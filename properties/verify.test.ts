@@ -25,7 +25,7 @@ function events(...rows: readonly Row[]): HistoryEvent[] {
 
 const stale = eventsOf(recorded('0 write 1, 0 ok, 1 read, 1 ok null, 1 read, 1 ok 1'))
 
-describe('a history at every level', () => {
+describe('consistency levels', () => {
   const levelsOfStale: Readonly<Record<string, string>> = {
     linearizable: 'violated',
     sequential: 'holds',
@@ -48,18 +48,18 @@ describe('a history at every level', () => {
     'exactly-once': 'inapplicable',
   }
 
-  it('has a verdict for each name', () => {
+  it('each level gives the expected verdict for a stale read', () => {
     expect([...levelNames].sort()).toEqual(Object.keys(levelsOfStale).sort())
     const timed = stale.map((event) => ({ ...event, time: 1e6 * event.index }))
     expect(Object.fromEntries(levelNames.map((level) => [level, verify(timed, register, { level }).verdict]))).toEqual(levelsOfStale)
   })
 
-  it.each(levelNames)('%s names itself in its judgement, and says what it promises', (level) => {
+  it.each(levelNames)('%s appears in its result and has a description with a citation', (level) => {
     expect(verify(stale, register, { level })).toMatchObject({ level, model: 'register', operations: 3, objects: 1 })
     expect(describeLevel(level)).toMatch(/\w \(.*\d{4}.*\)$|Jepsen/)
   })
 
-  it('does not have levels of other names', () => {
+  it('an unknown level is rejected with a suggestion', () => {
     const answer = (level: string) => () => verify(stale, register, { level: level as LevelName })
     expect(answer('linearisable')).toThrow('unknown level "linearisable"; did you mean "linearizable"?')
     expect(answer('toString')).toThrow('unknown level "toString"; expected one of linearizable, sequential, causal,')
@@ -67,8 +67,8 @@ describe('a history at every level', () => {
   })
 })
 
-describe('a judgement', () => {
-  it('has the evidence for a violation', () => {
+describe('the result of verify', () => {
+  it('includes the evidence for a violation', () => {
     const judgement = verify(stale, register, { algorithm: 'general' })
     expect(judgement).toMatchObject({
       verdict: 'violated',
@@ -85,7 +85,7 @@ describe('a judgement', () => {
     expect(judgement).not.toHaveProperty('key')
   })
 
-  it('is about the object that fails', () => {
+  it('names the key of the violated object', () => {
     const history = events(
       [0, 'invoke', 'write', 1, 'x'],
       [0, 'ok', 'write', 1, 'x'],
@@ -96,7 +96,7 @@ describe('a judgement', () => {
     expect(verify(history.slice(0, 2), register)).toMatchObject({ verdict: 'holds', objects: 1 })
   })
 
-  it('of several objects that hold has one order of all, which keeps real time', () => {
+  it('has one witness for all objects, which respects real time', () => {
     const history = events(
       [0, 'invoke', 'write', 1, 'x'],
       [1, 'invoke', 'read', null, 'y'],
@@ -111,31 +111,31 @@ describe('a judgement', () => {
     for (const [i, operation] of order.entries()) expect(order.slice(0, i).every(({ call }) => call < operation.return)).toBe(true)
   })
 
-  it('of nothing holds', () => {
+  it('is unknown for an empty history', () => {
     expect(verify([], register)).toMatchObject({ verdict: 'unknown', operations: 0, objects: 0, algorithm: 'nothing to check' })
   })
 
-  it('is by the monitor of the type where one applies, unless the general search is asked for', () => {
+  it("comes from the type's monitor unless the general search is requested", () => {
     const operations = recorded('0 push 1, 0 ok, 0 pop, 0 ok 1')
     expect(judge(operations, stack).algorithm).toContain('Lee & Mathur')
     expect(judge(operations, stack, { algorithm: 'general' }).algorithm).toBe('just-in-time linearization')
   })
 })
 
-describe('what is no history, or no specification', () => {
+describe('an argument that is not a history or not a specification', () => {
   it.each([
     ['expected a history, a list of events; that of a recorder is `recorder.history`', { history: [] }, register],
     ['expected a specification, such as register of counterpoint/properties', [], 'register'],
     ['expected a specification', [], undefined],
-  ])('is refused: %s', (message, history, spec) => {
+  ])('is rejected: %s', (message, history, spec) => {
     expect(() => verify(history as never, spec as never)).toThrow(message)
   })
 })
 
-describe('the readings', () => {
+describe('reading options', () => {
   const verdict = (history: readonly HistoryEvent[], reading: Reading): string => verify(history, casRegister, { reading }).verdict
 
-  it('fail: a compare-and-set that failed is no evidence, or was seen to mismatch', () => {
+  it('fail: a failed compare-and-set is either ignored or an observed mismatch', () => {
     const history = events([0, 'invoke', 'cas', [0, 1]], [0, 'fail', 'cas', [0, 1]])
     expect(verdict(history, { initial: 0 })).toBe('unknown')
     expect(verdict(history, { initial: 0, fail: 'did-not-happen' })).toBe('unknown')
@@ -144,14 +144,14 @@ describe('the readings', () => {
     expect(verdict(history, { initial: 2, fail: 'observed' })).toBe('holds')
   })
 
-  it('nil: a read of null saw null, or nobody knows what it saw', () => {
+  it('nil: a read of null is either a value or an unknown result', () => {
     const history = events([0, 'invoke', 'write', 1], [0, 'ok', 'write', 1], [0, 'invoke', 'read'], [0, 'ok', 'read', null])
     expect(verdict(history, {})).toBe('violated')
     expect(verdict(history, { nil: 'value' })).toBe('violated')
     expect(verdict(history, { nil: 'unknown' })).toBe('holds')
   })
 
-  it('initial: the value before all writes, which an option overrides', () => {
+  it('initial: sets the initial value, and the top-level option overrides it', () => {
     const history = events([0, 'invoke', 'read'], [0, 'ok', 'read', 0])
     expect(verdict(history, {})).toBe('violated')
     expect(verdict(history, { initial: 0 })).toBe('holds')
@@ -159,7 +159,7 @@ describe('the readings', () => {
     expect(verify(history, casRegister, { reading: { initial: 0 }, initial: 1 }).verdict).toBe('violated')
   })
 
-  it('neverWritten: a read of a value that was never written is a violation, or is not looked at', () => {
+  it('neverWritten: a read of an unwritten value is either a violation or ignored', () => {
     const history = events([0, 'invoke', 'read'], [0, 'ok', 'read', 9], [0, 'invoke', 'read'], [0, 'ok', 'read', null])
     expect(verdict(history, {})).toBe('violated')
     expect(verdict(history, { neverWritten: 'ignored' })).toBe('holds')
@@ -168,7 +168,7 @@ describe('the readings', () => {
 
 describe('limits', () => {
   const clients = Array.from({ length: 24 }, (_, process) => process)
-  /** Many that enqueue few values at the same time, then as many that dequeue; the last value is one too many, or not. */
+  /** Builds a hard history: 24 concurrent enqueues of six values, then 24 concurrent dequeues. It is linearizable only if `last` is 5. */
   const hard = (last: number): HistoryEvent[] =>
     events(
       ...clients.map((process) => [process, 'invoke', 'enqueue', process % 6] as const),
@@ -180,7 +180,7 @@ describe('limits', () => {
   it.each([
     ['time', { seconds: 0.05 }],
     ['memory', { megabytes: 1 }],
-  ])('on %s end in unknown, and how far the search came', (limit, limits) => {
+  ])('on %s give the verdict unknown, with the progress of the search', (limit, limits) => {
     const judgement = verify(hard(0), queue, { limits, algorithm: 'general' })
     expect(judgement).toMatchObject({ verdict: 'unknown', decision: { verdict: 'unknown', limit } })
     expect(judgement.decision).toHaveProperty(
@@ -189,7 +189,7 @@ describe('limits', () => {
     )
   })
 
-  it('never turn into a wrong verdict', () => {
+  it('never cause a wrong verdict', () => {
     for (const seconds of [0, 0.001, 0.01, 0.1]) {
       expect(verify(hard(5), queue, { limits: { seconds } }).verdict).not.toBe('violated')
       expect(verify(hard(0), queue, { limits: { seconds } }).verdict).not.toBe('holds')

@@ -4,7 +4,7 @@ import { kafkaProblems } from './kafka-log.ts'
 
 type Call = readonly [process: string, event: { readonly f: string; readonly key?: string; readonly value: Value }, result: Value]
 
-/** Calls one after the other. */
+/** Builds a sequential history from the calls. */
 function history(...calls: readonly Call[]): readonly HistoryEvent<Value>[] {
   return calls.flatMap(([process, event, result], i) => [
     { index: 2 * i, process, type: 'invoke', ...event },
@@ -24,8 +24,8 @@ const poll = (process: string, from: number, ...messages: readonly (readonly [nu
 const list = (process: string, committed: number): Call => [process, { f: 'list', value: null }, { k: committed }]
 const two = [send('a', 1, 0), send('a', 2, 1)]
 
-describe('logs of messages', () => {
-  it('may have holes where nothing was sent, and may lag', () => {
+describe('the kafka log checker', () => {
+  it('allows gaps between offsets, and polls that lag behind', () => {
     expect(
       kafkaProblems(
         history(
@@ -48,7 +48,7 @@ describe('logs of messages', () => {
       'offset 0 of k holds 1 for process a, who sent it, but offset 3 of k holds 1 for process b, who polled it',
     ],
     [
-      'a message that nobody sent',
+      'a message that was never sent',
       [send('a', 1, 0), poll('b', 0, [0, 1], [1, 9])],
       'offset 1 of k holds 9 for process b, who polled it, but nobody sent it',
     ],
@@ -58,23 +58,23 @@ describe('logs of messages', () => {
       [...two, poll('b', 0, [1, 2])],
       'offset 0 of k holds 1 for process a, who sent it, but nobody polled it, although offset 1 of k holds 2 for process b, who polled it',
     ],
-    ['offsets of sends that fall', [send('a', 1, 4), send('a', 2, 3)], 'process a sent 2 at offset 3 of k right after 1 at offset 4'],
+    ['decreasing send offsets', [send('a', 1, 4), send('a', 2, 3)], 'process a sent 2 at offset 3 of k right after 1 at offset 4'],
     [
       'a poll that begins too early',
       [...two, poll('b', 1, [0, 1], [1, 2])],
       'the poll of k by b (event 5) begins at offset 0, before 1, the requested offset',
     ],
     [
-      'a poll that begins behind what others see',
+      'a poll that skips a message that others see',
       [...two, poll('b', 0, [1, 2]), poll('a', 0, [0, 1], [1, 2])],
       'the poll of k by b (event 5) begins at offset 1, but from 0, the requested offset, the next message is at 0',
     ],
     [
-      'a commit of what nobody has read',
+      'a committed offset that was never polled',
       [...two, list('b', 1)],
       'b reads 1 as the committed offset of k, but no client has polled that far',
     ],
-  ])('with %s are wrong', (_, calls, sentence) => {
+  ])('reports %s', (_, calls, sentence) => {
     expect(kafkaProblems(history(...calls))[0]).toBe(sentence)
   })
 })

@@ -1,4 +1,4 @@
-/** How well pasts merge: the monitor as an automaton, against the smallest one that gives the same verdicts (Moore's refinement). */
+/** Checks that the history monitor merges equivalent histories, by comparing its automaton with the minimal one (Moore's algorithm). */
 import { describe, expect, it } from 'vitest'
 import { keyOf } from '../../core/value.ts'
 import type { Spec } from '../spec.ts'
@@ -11,26 +11,25 @@ type Command = readonly [f: string, input: Plain, outputs: readonly Plain[]]
 const read: Command = ['read', null, [null, 1, 2]]
 const writes: readonly Command[] = [1, 2].map((value) => ['write', value, [null]])
 
-describe('the values of a history', () => {
+describe('the states of the history monitor', () => {
   it.each([
     ['a register', register as Spec, [read, ...writes]],
     ['a cas-register', casRegister as Spec, [read, ['write', 1, [null]], ['cas', [1, 2], [true, false]]]],
-  ] as const)(
-    'of %s are as few as can be: while a client is idle, who may still look, no two have the same future',
-    (_, spec, commands) => {
-      const { values, next } = automaton(history(spec), 3, commands)
-      const classOf = classes(
-        values.map((value) => ('violated' in value ? 1 : 0)),
-        next,
-      )
-      const idle = values.flatMap((value, at) => ('violated' in value || value.open.length < 3 ? [classOf[at]] : []))
-      expect(idle.length).toBeGreaterThan(300)
-      expect(new Set(idle).size).toBe(idle.length)
-    },
-  )
+  ] as const)('are minimal for %s: no two states with an idle client are equivalent', (_, spec, commands) => {
+    const { values, next } = automaton(history(spec), 3, commands)
+    const classOf = classes(
+      values.map((value) => ('violated' in value ? 1 : 0)),
+      next,
+    )
+    const idle = values.flatMap((value, at) => ('violated' in value || value.open.length < 3 ? [classOf[at]] : []))
+    expect(idle.length).toBeGreaterThan(300)
+    expect(new Set(idle).size).toBe(idle.length)
+  })
 })
 
-/** All values that can be reached, one violated one for all, and per value what each event leads to; -1 where it cannot happen. */
+/**
+ * Explores the monitor's states, merging all violated ones. `next` holds each state's successor per event, or -1 if the event is disabled.
+ */
 function automaton(monitor: HistoryMonitor, processes: number, commands: readonly Command[]) {
   const ids = new Map<string, number>()
   const values: HistoryValue[] = []
@@ -60,7 +59,7 @@ function automaton(monitor: HistoryMonitor, processes: number, commands: readonl
   return { values, next }
 }
 
-/** Of each state, the number of those that have the same future. */
+/** Returns the equivalence class of each state, by partition refinement. */
 function classes(outputs: readonly number[], next: readonly (readonly number[])[]): readonly number[] {
   let classOf = outputs
   for (let count = 0; ; ) {

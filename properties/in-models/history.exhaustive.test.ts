@@ -1,4 +1,4 @@
-/** The monitor against the oracle. EFFORT scales how many histories of each object are judged, FUZZ_SEED which. */
+/** Differential tests of the history monitor against `verify`. EFFORT scales the number of histories, and FUZZ_SEED selects them. */
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { effort } from '../../core/testing/effort.ts'
@@ -14,54 +14,47 @@ import { plainOf } from './monitor.ts'
 import { eventsWithCrashes, told } from './testing/feed.ts'
 
 const numRuns = effort(60)
-// By default the same histories each time: whether enough of them are wrong must not be a matter of luck.
+// Use a fixed default seed, so that the assertions on verdict counts are deterministic.
 const parameters = { numRuns, seed: Number(process.env['FUZZ_SEED'] ?? 2026) }
 
 const named = untimed.map((object) => [object.name, object] as const)
 
-describe.each(named)('histories of a %s', (_, { spec, initial = spec.initial, ...object }) => {
-  it.each(['observed', 'did-not-happen'] as const)(
-    'are violated from the event on from which the oracle says so, failures being %s',
-    (fail) => {
-      const verdicts = { holds: 0, violated: 0 }
-      const monitor = history(spec, { fail, initial: plainOf(initial) })
-      const shape = { processes: 3, ticks: 22, changes: 2 }
-      fc.assert(
-        fc.property(histories({ spec, initial, ...object }, shape), (operations) => {
-          const events = eventsWithCrashes(operations)
-          let value = monitor.initial
-          const first = events.findIndex((event) => {
-            value = told(monitor.events, value, event)
-            return monitor.questions.linearizable(value) !== true
-          })
-          const expected = events.findIndex(
-            ({ type }, i) => type !== 'invoke' && type !== 'info' && !isLinearizable(events.slice(0, i + 1), spec, initial, fail),
-          )
-          expect(first).toBe(expected)
-          verdicts[first === -1 ? 'holds' : 'violated']++
-        }),
-        parameters,
-      )
-      expect(verdicts.holds).toBeGreaterThan(numRuns / 20)
-      // Transactions that write without reading are seldom wrong.
-      expect(verdicts.violated).toBeGreaterThan(spec.name === 'multi-register' ? -1 : numRuns / 100)
-    },
-  )
+describe.each(named)('the history monitor for a %s', (_, { spec, initial = spec.initial, ...object }) => {
+  it.each(['observed', 'did-not-happen'] as const)('reports a violation at the same event as verify, with fail = %s', (fail) => {
+    const verdicts = { holds: 0, violated: 0 }
+    const monitor = history(spec, { fail, initial: plainOf(initial) })
+    const shape = { processes: 3, ticks: 22, changes: 2 }
+    fc.assert(
+      fc.property(histories({ spec, initial, ...object }, shape), (operations) => {
+        const events = eventsWithCrashes(operations)
+        let value = monitor.initial
+        const first = events.findIndex((event) => {
+          value = told(monitor.events, value, event)
+          return monitor.questions.linearizable(value) !== true
+        })
+        const expected = events.findIndex(
+          ({ type }, i) => type !== 'invoke' && type !== 'info' && !isLinearizable(events.slice(0, i + 1), spec, initial, fail),
+        )
+        expect(first).toBe(expected)
+        verdicts[first === -1 ? 'holds' : 'violated']++
+      }),
+      parameters,
+    )
+    expect(verdicts.holds).toBeGreaterThan(numRuns / 20)
+    // Multi-register histories are rarely violated, because many of their transactions only write.
+    expect(verdicts.violated).toBeGreaterThan(spec.name === 'multi-register' ? -1 : numRuns / 100)
+  })
 })
 
-describe('the value of a history', () => {
+describe('the state of the history monitor', () => {
   it.each([
-    ['whoever wrote first', '0 write 1, 0 ok, 1 write 2, 1 ok', '1 write 1, 1 ok, 0 write 2, 0 ok'],
-    ['whatever was read', '0 write 1, 0 ok, 1 read, 1 ok 1', '0 write 1, 0 ok'],
-    ['whether a read began before the write that it has not seen', '0 read, 1 write 1, 0 ok null', '1 write 1, 0 read, 0 ok null'],
-    [
-      'whether an open write is seen first by one or by the other',
-      '0 write 1, 1 read, 1 ok 1, 2 read, 2 ok 1',
-      '0 write 1, 2 read, 2 ok 1',
-    ],
+    ['which process made an overwritten write', '0 write 1, 0 ok, 1 write 2, 1 ok', '1 write 1, 1 ok, 0 write 2, 0 ok'],
+    ['completed reads', '0 write 1, 0 ok, 1 read, 1 ok 1', '0 write 1, 0 ok'],
+    ['whether a read began before the write that it missed', '0 read, 1 write 1, 0 ok null', '1 write 1, 0 read, 0 ok null'],
+    ['which process first read a pending write', '0 write 1, 1 read, 1 ok 1, 2 read, 2 ok 1', '0 write 1, 2 read, 2 ok 1'],
     ['the order of two crashed writes', '0 write 1, 1 write 2, 0 info, 1 info', '1 write 2, 0 write 1, 1 info, 0 info'],
     ['a crashed read', '0 read, 0 info, 1 write 1, 1 ok', '1 write 1, 1 ok'],
-  ])('is the same %s, where that no longer matters', (_, first, second) => {
+  ])('is the same regardless of %s', (_, first, second) => {
     expect(keyOf(valueAfter(first))).toBe(keyOf(valueAfter(second)))
   })
 
@@ -69,18 +62,18 @@ describe('the value of a history', () => {
     ['a write that has been seen and one that has not', '0 write 1, 1 read, 1 ok 1', '0 write 1, 1 read, 1 ok null'],
     ['a write that overlapped another and one that came before', '0 write 1, 1 write 2, 0 ok, 1 ok', '0 write 1, 0 ok, 1 write 2, 1 ok'],
     ['a write that crashed and one that failed', '0 write 1, 0 info', '0 write 1, 0 fail'],
-  ])('tells apart %s', (_, first, second) => {
+  ])('distinguishes %s', (_, first, second) => {
     expect(keyOf(valueAfter(first))).not.toBe(keyOf(valueAfter(second)))
   })
 
-  it('is no longer than what is open: a finished history of a register is its state', () => {
+  it("holds only the register's value when no operation is pending", () => {
     expect(valueAfter('0 write 1, 1 write 2, 0 ok, 1 ok, 1 write 3, 1 ok')).toEqual({
       open: [],
       possible: [{ state: 3, placed: [], crashed: [], steps: [] }],
     })
   })
 
-  it('stays violated, with the return that could not be explained', () => {
+  it('stays violated, and keeps the first explanation', () => {
     const violated = valueAfter('0 write 1, 0 ok, 1 read, 1 ok null')
     const sentence = 'no order of the earlier operations explains read → null by process 1: in state 1, it would have returned 1'
     expect(violated).toEqual({ violated: sentence })
@@ -88,7 +81,7 @@ describe('the value of a history', () => {
     expect(history(register).questions.linearizable(violated)).toBe(sentence)
   })
 
-  it('keeps what followed an operation whose effect depends on what it will return', () => {
+  it('defers the steps after a pending operation whose effect depends on its result', () => {
     const monitor = history(fencedLock, { fail: 'observed' })
     const refused = valueAfter('0 acquire, 1 acquire, 1 fail', monitor)
     expect(refused).toMatchObject({ possible: [{ state: { granted: 0 }, steps: [{ ending: 'unknown' }, { ending: 'fail' }] }] })
@@ -96,32 +89,32 @@ describe('the value of a history', () => {
     expect(granted).toMatchObject({ possible: [{ state: { granted: 5, owner: 0 }, steps: [] }] })
   })
 
-  it('takes back what failed: an order that needed it is none', () => {
+  it('becomes violated when a write whose value was read fails', () => {
     expect(valueAfter('0 write 1, 1 read, 1 ok 1, 0 fail')).toEqual({
       violated: 'write 1 → fail by process 0 did not happen, but no order explains what the others saw without it',
     })
   })
 })
 
-describe('a history', () => {
-  it('refuses what no clients can do', () => {
+describe('the history monitor', () => {
+  it('rejects malformed event sequences and unknown operations', () => {
     expect(() => valueAfter('0 write 1, 0 read')).toThrow('process 0 invokes read while its write is open')
     expect(() => valueAfter('0 ok')).toThrow('process 0 ends an operation (ok) without having invoked one')
     expect(() => valueAfter('0 info')).toThrow('process 0 ends an operation (info) without having invoked one')
     expect(() => valueAfter('0 raed')).toThrow('register: unknown operation "raed"; did you mean "read"?')
   })
 
-  it('refuses specifications that look at times, since models have none', () => {
+  it('rejects a specification that uses timestamps', () => {
     expect(() => history(lease)).toThrow('lease looks at the times of operations, and models have none')
   })
 
-  it('lets a process go on after a crash, as if it were another', () => {
+  it('lets a process invoke operations again after a crash', () => {
     const value = valueAfter('0 write 1, 0 info, 0 read, 0 ok null, 0 read, 0 ok 1')
     expect(history(register).questions.linearizable(value)).toBe(true)
   })
 })
 
-/** The value after events such as `0 write 1, 1 read, 1 ok null, 0 info`. */
+/** Returns the monitor's state after events such as `0 write 1, 1 read, 1 ok null, 0 info`. */
 function valueAfter(text: string, { initial, events }: HistoryMonitor = history(register)): HistoryValue {
   return text.split(', ').reduce((value: HistoryValue, event) => {
     const [process, word = '', given = 'null'] = event.split(' ')

@@ -9,7 +9,7 @@ function isLinearizable<V>({ initial, events, questions }: HistoryMonitor<V>, re
   return questions.linearizable(end) === true
 }
 
-it('a result that equals its argument is a real result in a model', () => {
+it('model monitors treat a result that equals its argument as real, not as an echo', () => {
   expect([isLinearizable(history(counter), [1, 2]), isLinearizable(history(counter), [1, 1])]).toEqual([true, false])
   expect([isLinearizable(wholeHistory(counter), [1, 2]), isLinearizable(wholeHistory(counter), [1, 1])]).toEqual([true, false])
 })

@@ -1,4 +1,4 @@
-/** The monitor of sessions against the oracle. EFFORT scales how many histories are judged, FUZZ_SEED which. */
+/** Differential tests of the sessions monitor against `verify`. EFFORT scales the number of histories, and FUZZ_SEED selects them. */
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { effort } from '../../core/testing/effort.ts'
@@ -24,8 +24,8 @@ const questions = [
   ['writesFollowReads', 'writes-follow-reads'],
 ] as const
 
-describe('sessions on a register', () => {
-  it.each(questions)('are asked for %s what the oracle says of everything seen so far', (question, level) => {
+describe('the sessions monitor for a register', () => {
+  it.each(questions)('agrees with verify on %s after every completion', (question, level) => {
     const verdicts = { holds: 0, violated: 0 }
     fc.assert(
       fc.property(registerHistory, (events) => {
@@ -35,7 +35,7 @@ describe('sessions on a register', () => {
           value = told(monitor.events, value, event)
           if (event.type === 'invoke') continue
           const { verdict } = verify(events.slice(0, i + 1), register, { level, evidence: 'any' })
-          // In a model nothing is wrong before there is anything to judge.
+          // The monitor treats a history with nothing to check as holding.
           const expected = verdict === 'unknown' ? 'holds' : verdict
           expect(monitor.questions[question](value) === true ? 'holds' : 'violated').toBe(expected)
           verdicts[expected as 'holds']++
@@ -47,33 +47,33 @@ describe('sessions on a register', () => {
     expect(verdicts.violated).toBeGreaterThan(numRuns / 50)
   })
 
-  it('know no time: interleavings of the same sessions are one value', () => {
+  it('reaches the same state for different interleavings of the same sessions', () => {
     const first = valueAfter(sessions(register), '0 write 1, 0 ok, 1 read, 1 ok 1')
     const second = valueAfter(sessions(register), '1 read, 0 write 1, 1 ok 1, 0 ok')
     expect(keyOf(first)).toBe(keyOf(second))
   })
 
-  it('say in a sentence what is wrong', () => {
+  it('explains a violation in one sentence', () => {
     const monitor = sessions(register)
     const value = valueAfter(monitor, '0 write 1, 0 ok, 0 read, 0 ok null')
     expect(monitor.questions.readYourWrites(value)).toBe('process 0 read null, the initial value, after it had written 1')
     expect(monitor.questions.monotonicReads(value)).toBe(true)
   })
 
-  it('are refused an answer that the oracle cannot give', () => {
+  it('throws if the level does not apply to the specification', () => {
     const monitor = sessions(queue)
     const value = valueAfter(monitor, '0 enqueue 1, 0 ok, 0 dequeue, 0 ok 1')
     expect(monitor.questions.sequential(value)).toBe(true)
     expect(() => monitor.questions.readYourWrites(value)).toThrow(/cannot decide whether .*: queue is not read and written like a register/)
   })
 
-  it('refuse what no clients can do', () => {
+  it('rejects a completion without an invocation, and an unknown operation', () => {
     expect(() => valueAfter(sessions(register), '0 ok')).toThrow()
     expect(() => sessions(register).events.invoke(sessions(register).initial, 0, 'red')).toThrow('did you mean "read"?')
   })
 })
 
-/** Each value is written once; what reads return is anything that may be written. */
+/** Generates histories with unique writes. A read may return null, any earlier write, or the next one. */
 const registerHistory = fc
   .array(fc.record({ process: fc.nat({ max: 2 }), isWrite: fc.boolean(), saw: fc.nat({ max: 4 }), crashes: fc.nat({ max: 9 }) }), {
     minLength: 3,

@@ -1,4 +1,6 @@
-/** The monitor of transactions against the oracle. EFFORT scales how many histories are judged, FUZZ_SEED which. */
+/**
+ * Differential tests of the transactions monitor against `judgeIsolation`. EFFORT scales the number of runs, and FUZZ_SEED selects them.
+ */
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { effort } from '../../core/testing/effort.ts'
@@ -25,8 +27,8 @@ const levels: readonly IsolationLevel[] = [
   'strict-serializable',
 ]
 
-describe('transactions', () => {
-  it.each(levels)('are %s as long as the oracle says so of everything seen so far', (level) => {
+describe('the transactions monitor', () => {
+  it.each(levels)('agrees with the isolation checker on %s after every transaction', (level) => {
     const monitor = transactions(level)
     const verdicts = { holds: 0, violated: 0 }
     fc.assert(
@@ -50,13 +52,13 @@ describe('transactions', () => {
     expect(verdicts.violated).toBeGreaterThan(numRuns / 20)
   })
 
-  it('of a level without an order are a set: nobody asks who ran them, and when', () => {
+  it('ignores processes and timing at a level without session or real-time order', () => {
     const first = valueAfter('serializable', [begin(0), write(0, 'x', 1), commit(0), begin(1), read(1, 'x', 1), commit(1)])
     const second = valueAfter('serializable', [begin(2), begin(1), write(1, 'x', 1), commit(1), read(2, 'x', 1), commit(2)])
     expect(keyOf(first)).toBe(keyOf(second))
   })
 
-  it('of a level in real time are told apart by which had ended before which began, and by nothing else', () => {
+  it('distinguishes runs only by their real-time order at a strict level', () => {
     const apart = valueAfter('strict-serializable', [begin(0), commit(0), begin(1), commit(1)])
     const together = valueAfter('strict-serializable', [begin(0), begin(1), commit(0), commit(1)])
     const crossed = valueAfter('strict-serializable', [begin(1), begin(0), commit(1), commit(0)])
@@ -64,7 +66,7 @@ describe('transactions', () => {
     expect(keyOf(crossed)).toBe(keyOf(together))
   })
 
-  it('say in sentences what is wrong', () => {
+  it('explains write skew, which snapshot isolation allows', () => {
     const skew = [begin(0), begin(1), read(0, 'x', null), read(0, 'y', null), read(1, 'x', null), read(1, 'y', null)]
     const writes = [write(0, 'x', 1), write(1, 'y', 2), commit(0), commit(1)]
     const value = valueAfter('serializable', [...skew, ...writes])
@@ -74,13 +76,13 @@ describe('transactions', () => {
     expect(transactions('snapshot-isolation').questions.isolated(valueAfter('snapshot-isolation', [...skew, ...writes]))).toBe(true)
   })
 
-  it.each(levels)('are %s before there are any, and while the first is running', (level) => {
+  it.each(levels)('reports that %s holds before any transaction has ended', (level) => {
     const { initial, questions } = transactions(level)
     expect(questions.isolated(initial)).toBe(true)
     expect(questions.isolated(valueAfter(level, [begin(0)]))).toBe(true)
   })
 
-  it('refuse what no clients can do', () => {
+  it('rejects a nested begin, and a commit without a begin', () => {
     expect(() => valueAfter('serializable', [begin(0), begin(0)])).toThrow('process 0 begins a transaction while another is running')
     expect(() => valueAfter('serializable', [commit(0)])).toThrow('process 0 has no transaction running')
   })
@@ -105,7 +107,7 @@ function valueAfter(level: IsolationLevel, steps: readonly Happening[]): Transac
   return steps.reduce((value, step) => told(level, value, step), transactions(level).initial)
 }
 
-/** Three processes; every write writes another value, and reads return something that was written before, or null. */
+/** Generates runs of three processes with unique writes. A read returns one of the key's last three values, which may be null. */
 const runs = fc
   .array(fc.tuple(fc.nat({ max: 2 }), fc.nat({ max: 11 }), fc.constantFrom('x', 'y'), fc.nat({ max: 99 })), { minLength: 8, maxLength: 26 })
   .map((choices): Happening[] => {
@@ -131,10 +133,10 @@ const runs = fc
     return run
   })
 
-/** What events say that a read of null returned: `info` with null would not say that it was read. */
+/** Stands in for a null read in the recorded events, because null in an `info` event would mean an unknown result. */
 const initial = 0
 
-/** As Jepsen records them: calls with all that is known of their steps, and returns with what was read. */
+/** Converts a run to Jepsen events, in which both the invocation and the completion list the transaction's steps. */
 function eventsOf(run: readonly Happening[]): HistoryEvent<Value>[] {
   const events: { -readonly [K in keyof HistoryEvent<Value>]: HistoryEvent<Value>[K] }[] = []
   const names = [0, 1, 2]

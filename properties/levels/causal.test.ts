@@ -18,7 +18,7 @@ const levels = {
   WFR: writesFollowReads,
 }
 
-/** The levels that a history satisfies. */
+/** Returns the names of the levels that the history satisfies. */
 function satisfied(text: string): string {
   const problem = problemOf(columns(text))
   return Object.entries(levels)
@@ -44,11 +44,11 @@ describe('litmus tests', () => {
     ['store buffering is causal but not sequential', 'CM CCv CC PRAM MR MW RYW WFR', 'A: wx1 ry0\nB: wy1 rx0'],
     ['independent reads of independent writes', 'CM CCv CC PRAM MR MW RYW WFR', 'A: wx1\nB: wy1\nC: . rx1 ry0\nD: . ry1 rx0'],
     ['message passing without the message', 'MR RYW WFR', 'A: wx1 wy1\nB: . . ry1 rx0'],
-    ['a message passed on, without what it answers', 'PRAM MR MW RYW', 'A: wx1\nB: . rx1 wy1\nC: . . . ry1 rx0'],
-    ['causes in a circle', 'PRAM MR MW RYW', 'A: rx1 wy1\nB: ry1 wx1'],
+    ['a reply is visible before the write that caused it', 'PRAM MR MW RYW', 'A: wx1\nB: . rx1 wy1\nC: . . . ry1 rx0'],
+    ['a causal cycle', 'PRAM MR MW RYW', 'A: rx1 wy1\nB: ry1 wx1'],
     ['two observers that disagree on the order of writes', 'CM CC PRAM MR MW RYW WFR', 'A: wx1\nB: wx2\nC: . rx1 rx2\nD: . rx2 rx1'],
-    ['a read that goes back', 'CC MW RYW WFR', 'A: wx1\nB: wx2\nC: . rx1 rx2 rx1'],
-    ['an own write not read', 'MR MW WFR', 'A: wx1 rx0'],
+    ['a non-monotonic read', 'CC MW RYW WFR', 'A: wx1\nB: wx2\nC: . rx1 rx2 rx1'],
+    ['a process misses its own write', 'MR MW WFR', 'A: wx1 rx0'],
     ['writes seen out of order', 'MR RYW WFR', 'A: wx1 wx2\nB: . . rx2 rx1'],
     ['a crashed write that was seen late', 'SC CM CCv CC PRAM MR MW RYW WFR', 'A: wx1?\nB: rx0 rx0 rx1'],
     ['a crashed write before an earlier one of its session', 'MR RYW WFR', 'A: wx1 wx2?\nB: rx2 rx1'],
@@ -56,7 +56,7 @@ describe('litmus tests', () => {
     expect(satisfied(text).split(' ').sort()).toEqual(expected.split(' ').sort())
   })
 
-  it('does not take what a process read itself for what the writer of its own write had read', () => {
+  it("reports a writes-follow-reads violation that arises from reading the process's own write", () => {
     const decision = writesFollowReads(problemOf(columns('A: ra3 wb2 rb2 ra0\nB: wa3')))
     expect(decision).toMatchObject({
       verdict: 'violated',
@@ -65,7 +65,7 @@ describe('litmus tests', () => {
     expect(decision.verdict === 'violated' && decision.core.map(({ f }) => f)).toEqual(['read', 'write', 'read', 'read'])
   })
 
-  it('explains what is wrong in a sentence', () => {
+  it('explains each kind of violation in one sentence', () => {
     const sentence = (decide: typeof pram, text: string): string => {
       const decision = decide(problemOf(columns(text)))
       return decision.verdict === 'violated' ? decision.sentence : decision.verdict

@@ -6,7 +6,7 @@ import { unambiguousHistory } from './register-history.ts'
 import { type Rules, saturate } from './saturation.ts'
 
 describe('saturation', () => {
-  it.each([1, 2, 3])('comes to the same with clocks for %i chains at a time', (blockWidth) => {
+  it.each([1, 2, 3])('reaches the same verdict with a block width of %i', (blockWidth) => {
     const seen = new Set<boolean>()
     const shape = { operations: 14, processes: 4, keys: 2, lag: 1 }
     fc.assert(

@@ -13,13 +13,13 @@ const shapes = {
   'compare-and-set': { operations: 5, processes: 3, keys: 1, cas: true },
 }
 
-/** The same history without times, so that staleness is counted in events. */
+/** Removes the timestamps, so that staleness is measured in events. */
 function untimed(problem: Problem): Problem {
   return { ...problem, operations: problem.operations.map(({ callTime: _, returnTime: __, ...operation }) => operation) }
 }
 
-describe('the smallest bounds', () => {
-  it.each(Object.entries(shapes))('are the smallest for which the definition holds: %s', (_, shape) => {
+describe('staleness bounds', () => {
+  it.each(Object.entries(shapes))('smallestK and smallestStaleness match the brute-force minimum: %s', (_, shape) => {
     const seen = new Set<string>()
     fc.assert(
       fc.property(registerHistories(shape), (operations) => {
@@ -43,7 +43,7 @@ describe('the smallest bounds', () => {
     expect([...seen]).toEqual(expect.arrayContaining(['k 1', 'k 2', 'k null', 'delta 0', 'delta > 0', 'delta null']))
   })
 
-  it('agree with the levels that take bounds', () => {
+  it('the checkers hold at the smallest bounds and are violated just below them', () => {
     fc.assert(
       fc.property(registerHistories({ operations: 12, processes: 3, keys: 2 }), (operations) => {
         for (const problem of [problemOf(operations), untimed(problemOf(operations))]) {
@@ -68,7 +68,7 @@ describe('the smallest bounds', () => {
     )
   })
 
-  it('are told in words', () => {
+  it('the note and the explanation state the staleness', () => {
     const stale = columns('A: wx1 wx2 wx3\nB: . . . rx1')
     const told = (problem: Problem): string | undefined => {
       const decision = boundedStaleness()(problem)
@@ -86,7 +86,7 @@ describe('the smallest bounds', () => {
     })
   })
 
-  it('are refused where they are no bounds', () => {
+  it('k = 0 is rejected', () => {
     expect(() => kAtomic(0)).toThrow(/k is 0/)
   })
 })

@@ -2,14 +2,14 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { ConfigurationSet } from './configuration-set.ts'
 
-/** A state, the bits of linearized operations, and how many crashed ones of two classes were needed. */
+/** A configuration: its state, the mask of linearized operations, and the counts of used crashed operations in two classes. */
 interface Row {
   readonly state: number
   readonly mask: number
   readonly used: readonly [number, number]
 }
 
-/** Operations 0 and 2 may change the state; 1 and 3 observe it. */
+/** Operations 0 and 2 are mutators; 1 and 3 are observers. */
 const mutators = 0b0101
 
 const rows = fc.record<Row>({
@@ -30,14 +30,14 @@ function living(set: ConfigurationSet): string[] {
     .sort()
 }
 
-/** The first can do whatever the second can. */
+/** Whether `a` subsumes `b`. */
 function covers(a: Row, b: Row): boolean {
   const isSame = a.state === b.state && (a.mask & mutators) === (b.mask & mutators)
   return isSame && (b.mask & ~a.mask) === 0 && a.used[0] <= b.used[0] && a.used[1] <= b.used[1]
 }
 
-describe('a set of configurations', () => {
-  it('holds those that no other makes superfluous, each once, in whatever order they came', () => {
+describe('ConfigurationSet', () => {
+  it('keeps exactly one copy of each configuration that is not subsumed, in any insertion order', () => {
     fc.assert(
       fc.property(fc.array(rows, { maxLength: 60, size: 'max' }), (all) => {
         const expected = all.filter((row) => !all.some((other) => covers(other, row) && !covers(row, other)))
@@ -47,7 +47,7 @@ describe('a set of configurations', () => {
     )
   })
 
-  it('is empty once it is cleared, and can be filled again', () => {
+  it('behaves like a new set after clear', () => {
     fc.assert(
       fc.property(fc.array(rows, { maxLength: 60, size: 'max' }), fc.array(rows, { maxLength: 60, size: 'max' }), (first, second) => {
         const set = insertAll(first, new ConfigurationSet(1, 2))
@@ -58,7 +58,7 @@ describe('a set of configurations', () => {
     )
   })
 
-  it('tells states apart when there are many, in masks of several words', () => {
+  it('distinguishes 5,000 states with multi-word masks', () => {
     const set = new ConfigurationSet(2, 0)
     const all = Array.from({ length: 5000 }, (_, state) => Int32Array.of(state, 0, state & 3, 1 << (state & 31)))
     const every = Int32Array.of(-1, -1)

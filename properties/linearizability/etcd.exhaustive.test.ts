@@ -1,4 +1,4 @@
-/** Servers as etcd is one: against brute force on small histories, and on those of many clients who do not all learn what became of requests. */
+/** Tests of the etcd specification: against brute force on small histories, and on large concurrent ones with crashed requests. */
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import type { Random } from '../../core/random.ts'
@@ -15,7 +15,7 @@ import { judge } from '../verify.ts'
 const spec = etcd as unknown as Spec
 const initial: Value = { revision: 3, keys: { k0: { value: 1, create_revision: 2, mod_revision: 3, version: 2 } }, leases: [] }
 
-/** Responses as etcd gives them, or with less in them, as others record them. */
+/** Returns a function that computes etcd's responses. With `isShort`, it omits version and creation fields, as some recorders do. */
 function answering(isShort: boolean): NonNullable<Clients['answer']> {
   const short = (value: Value): Value =>
     Array.isArray(value)
@@ -30,7 +30,7 @@ function answering(isShort: boolean): NonNullable<Clients['answer']> {
   }
 }
 
-/** Requests for some keys; the values of some are written more than once. */
+/** Returns a generator of requests over `keys` keys. Some values are written more than once. */
 function requests(keys: number): (random: Random, n: number) => Call {
   return (random, n) => {
     const key = `k${random(keys)}`
@@ -46,7 +46,7 @@ function requests(keys: number): (random: Random, n: number) => Call {
   }
 }
 
-/** Transactions that may have no revision of their own, or delete what they put. */
+/** Returns a transaction that may not advance the revision, or may delete the key that it puts. */
 function deleting(n: number): Call {
   const key = `k${n % 2}`
   const put = ['put', { key: 'k1', value: n }]
@@ -61,7 +61,7 @@ function deleting(n: number): Call {
   return ['txn', { compare, success: lists[n % 5] as Value, failure: lists[(n >> 1) % 5] as Value }]
 }
 
-it.each([false, true])('is judged as by brute force, also where little was recorded of the responses: %s', (isShort) => {
+it.each([false, true])('agrees with brute force on etcd histories (abbreviated responses: %s)', (isShort) => {
   const random = (n: number) => (max: number) => Math.floor(n / 7) % max
   const calls = Array.from(
     { length: 60 },
@@ -90,20 +90,17 @@ it.each([
   [1, 10, false],
   [3, 10, true],
   [2, 40, true],
-])(
-  'seed %i, %i keys, short: %s: decides 2,500 operations of 20 clients, of which one in 20 has an unknown outcome',
-  (seed, keys, isShort) => {
-    const operations = busyHistory({ spec, answer: answering(isShort), call: requests(keys) }, { seed })
-    expect(operations.filter(({ completion }) => completion === 'info').length).toBeGreaterThan(90)
-    expect(judge(operations, spec).verdict).toBe('holds')
-  },
-)
+])('accepts 2,500 operations of 20 clients with one in 20 crashed (seed %i, %i keys, abbreviated responses: %s)', (seed, keys, isShort) => {
+  const operations = busyHistory({ spec, answer: answering(isShort), call: requests(keys) }, { seed })
+  expect(operations.filter(({ completion }) => completion === 'info').length).toBeGreaterThan(90)
+  expect(judge(operations, spec).verdict).toBe('holds')
+})
 
 it.each([
   ['lost', 1],
   ['twice', 2],
   ['stale', 3],
-] as const)('finds what is %s (%i)', (fault, seed) => {
+] as const)('detects the injected fault "%s" (seed %i)', (fault, seed) => {
   const operations = busyHistory({ spec, answer: answering(false), call: requests(10) }, { seed, fault })
   expect(judge(operations, spec, { evidence: 'any' }).verdict).toBe('violated')
 })

@@ -1,4 +1,4 @@
-/** Accounts: against brute force on small histories, and on those of many clients who do not all learn what became of their transfers. */
+/** Tests of the additive search: against brute force on small histories, and on large concurrent ones with crashed transfers. */
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { Budget } from '../../core/budget.ts'
@@ -28,9 +28,9 @@ const counterClients: Clients = {
 
 it.each([
   ['accounts', bankClients, few],
-  ['accounts of which nobody knows what they held', bankClients, null],
+  ['accounts with unknown initial balances', bankClients, null],
   ['a counter', counterClients, 0],
-])('gives orders that are orders, and finds no violation in what brute force explains: %s', (_, clients, initial) => {
+])('returns only valid witnesses and real violations for %s', (_, clients, initial) => {
   const found = { holds: 0, violated: 0, nothing: 0 }
   fc.assert(
     fc.property(histories(clients, { processes: 4, ticks: 24, changes: 2, crashes: 7 }), (all) => {
@@ -55,7 +55,7 @@ const busy: BusyClients = {
   },
 }
 
-it.each([1, 2, 3])('decides 2,500 operations of 20 clients of which 5 % have an unknown outcome (%i)', (seed) => {
+it.each([1, 2, 3])('accepts 2,500 operations of 20 clients with one in 20 crashed (seed %i)', (seed) => {
   const operations = busyHistory(busy, { seed })
   expect(operations.filter(({ completion }) => completion === 'info').length).toBeGreaterThan(90)
   expect(judge(operations, spec, { initial: busy.initial as Value }).verdict).toBe('holds')
@@ -66,7 +66,7 @@ it.each([
   ['lost', 2],
   ['twice', 3],
   ['stale', 2],
-] as const)('finds what is %s (%i)', (fault, seed) => {
+] as const)('detects the injected fault "%s" (seed %i)', (fault, seed) => {
   const operations = busyHistory(busy, { seed, fault })
   expect(judge(operations, spec, { initial: busy.initial as Value, evidence: 'any' }).verdict).toBe('violated')
 })

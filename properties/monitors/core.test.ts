@@ -2,8 +2,8 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { fewest } from './core.ts'
 
-describe('fewest', () => {
-  it('finds a set that is violated and of which nothing can go', () => {
+describe('minimalSubset', () => {
+  it('returns a violated subset from which no unit can be removed', () => {
     const sets = fc.array(fc.uniqueArray(fc.integer({ min: 0, max: 15 }), { minLength: 1 }), { minLength: 1 })
     fc.assert(
       fc.property(sets, (cores) => {

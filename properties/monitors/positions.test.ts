@@ -2,8 +2,8 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { FreePositions, groupsOf, orderBy, rank } from './positions.ts'
 
-describe('rank', () => {
-  it('numbers positions in order and without gaps, whether they are close together or far apart', () => {
+describe('compressPositions', () => {
+  it('ranks both dense and sparse positions in order and without gaps', () => {
     const position = fc.oneof(fc.integer({ min: -2, max: 30 }), fc.integer({ min: 0, max: 1e12 }), fc.constant(Number.POSITIVE_INFINITY))
     fc.assert(
       fc.property(fc.array(position), fc.array(position), (a, b) => {
@@ -18,7 +18,7 @@ describe('rank', () => {
   })
 })
 
-describe('orderBy', () => {
+describe('sortedIndexes', () => {
   it('is a stable sort', () => {
     fc.assert(
       fc.property(fc.array(fc.integer({ min: 0, max: 9 })), (keys) => {
@@ -28,15 +28,15 @@ describe('orderBy', () => {
   })
 })
 
-describe('groupsOf', () => {
-  it('gives the indices of each number', () => {
+describe('indexGroups', () => {
+  it('returns the indexes at which each value occurs', () => {
     const group = groupsOf(Int32Array.from([2, 0, 2]), 3)
     expect([0, 1, 2].map((number) => [...group(number)])).toEqual([[1], [], [0, 2]])
   })
 })
 
 describe('FreePositions', () => {
-  it('finds the nearest position that is not taken, on both sides', () => {
+  it('finds the nearest free position in both directions', () => {
     const interval = fc.tuple(fc.integer({ min: 0, max: 12 }), fc.integer({ min: 0, max: 12 }))
     fc.assert(
       fc.property(fc.array(interval), (intervals) => {

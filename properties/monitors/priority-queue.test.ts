@@ -15,19 +15,19 @@ const { sentenceOf, reasonOf } = saidBy(greatest)
 describe('the priority queue monitor', () => {
   itConforms(greatest, { spec: priorityQueue as unknown as Spec, calls })
 
-  it('agrees with brute force where the least value leaves first', () => {
+  it('agrees with brute force for a min-priority queue', () => {
     const least = { spec: minPriorityQueue as unknown as Spec, calls }
     const shares = compare(priorityQueueMonitor('min'), least, { processes: 3, ticks: 20, changes: 1 }, effort(1200))
     expect(Math.min(shares.holds, shares.violated)).toBeGreaterThan(effort(50))
   })
 
-  it('names what was greater', () => {
+  it('names the greater value that was present throughout a poll', () => {
     expect(sentenceOf('0 insert 5, 0 ok, 0 insert 7, 0 ok, 1 poll, 1 ok 5, 2 poll, 2 ok 7')).toBe(
       'the poll by process 1 returned 5, but something greater was in it all the time: 7 from the return of insert 7 by process 0 until poll by process 2 began',
     )
   })
 
-  it('rejects a poll during which something greater was always there, though not the same all the time', () => {
+  it('rejects a poll during which several greater values together were always present', () => {
     const history =
       '0 insert 1, 0 ok, 0 insert 5, 0 ok, 1 poll, 0 insert 7, 0 ok, 2 poll, 2 ok 7, 0 insert 6, 0 ok, 2 poll, 2 ok 6, 1 ok 1, 2 poll, 2 ok 5'
     expect(sentenceOf(history)).toContain('the poll by process 1 returned 1, but something greater was in it all the time: 5')
@@ -47,7 +47,7 @@ describe('the priority queue monitor', () => {
     expect(priorityQueueMonitor('min').judge(operations, [])).toHaveProperty('verdict', 'violated')
   })
 
-  it('does not judge values that are no numbers', () => {
+  it('does not apply to non-numeric values', () => {
     expect(reasonOf('0 insert "a", 0 ok')).toBe('a is not a number')
   })
 })

@@ -12,18 +12,18 @@ const { sentenceOf, orderOf, reasonOf } = saidBy(queueMonitor)
 describe('the queue monitor', () => {
   itConforms(queueMonitor, object)
 
-  it('names the two values that left in the wrong order', () => {
+  it('names the two values that were dequeued out of order', () => {
     expect(sentenceOf('0 enqueue 1, 0 ok, 0 enqueue 2, 0 ok, 1 dequeue, 1 ok 2, 2 dequeue, 2 ok 1')).toBe(
       'the dequeue by process 1 returned 2, and completed before the dequeue by process 2 began, which returned 1; ' +
         'yet enqueue 1 by process 0 had completed before enqueue 2 by process 0 began: first in, first out',
     )
   })
 
-  it('rejects a value that overtakes one that stays', () => {
+  it('rejects a value that overtakes one that is never dequeued', () => {
     expect(sentenceOf('0 enqueue 1, 0 ok, 0 enqueue 2, 0 ok, 1 dequeue, 1 ok 2')).toContain('but 1 was never dequeued')
   })
 
-  it('rejects an empty queue that was never empty, though no single value was in it all the time', () => {
+  it('rejects an empty dequeue if several values together kept the queue non-empty', () => {
     const history = '0 enqueue 1, 0 ok, 1 dequeue, 0 enqueue 2, 0 ok, 2 dequeue, 2 ok 1, 1 ok null, 2 dequeue, 2 ok 2'
     expect(sentenceOf(history)).toBe(
       'the dequeue by process 1 returned empty, but the queue was never empty in the meantime: ' +
@@ -31,7 +31,7 @@ describe('the queue monitor', () => {
     )
   })
 
-  it('finds the moment at which the queue was empty', () => {
+  it('linearizes an empty dequeue at a point at which the queue is empty', () => {
     expect(orderOf('0 enqueue 1, 1 dequeue, 2 dequeue, 1 ok 1, 2 ok null, 0 ok')).toBe('enqueue 0, dequeue 1, dequeue 2')
   })
 
@@ -41,11 +41,11 @@ describe('the queue monitor', () => {
     expect(sentenceOf('0 dequeue, 0 ok 1, 1 enqueue 1, 1 ok')).toContain('before the enqueue 1 by process 1 began')
   })
 
-  it('lets a pending enqueue happen where its value was seen, and leaves it out otherwise', () => {
+  it('linearizes a crashed enqueue only if its value was dequeued', () => {
     expect(orderOf('0 enqueue 1, 1 dequeue, 1 ok 1, 2 enqueue 2')).toBe('enqueue 0, dequeue 1')
   })
 
-  it('leaves out pending dequeues where nothing is left for them, and judges by the other values where something is', () => {
+  it('applies despite crashed dequeues, unless the verdict depends on the values that they took', () => {
     expect(orderOf('0 enqueue 1, 0 ok, 1 dequeue, 2 dequeue, 2 ok 1')).toBe('enqueue 0, dequeue 2')
     const inverted = '0 enqueue 1, 0 ok, 0 enqueue 2, 0 ok, 1 dequeue, 1 ok 2, 1 dequeue, 1 ok 1'
     expect(sentenceOf(`${inverted}, 3 enqueue 3, 3 ok, 4 dequeue`)).toContain('first in, first out')
@@ -54,14 +54,14 @@ describe('the queue monitor', () => {
     )
   })
 
-  it('tells values apart by structure', () => {
+  it('compares values structurally', () => {
     expect(orderOf('0 enqueue [1,"a"], 0 ok, 0 enqueue "1", 0 ok, 1 dequeue, 1 ok [1,"a"], 1 dequeue, 1 ok "1"')).toContain(
       'dequeue 1, dequeue 1',
     )
     expect(sentenceOf('0 enqueue 1, 0 ok, 1 dequeue, 1 ok "1"')).toContain('which had never been inserted')
   })
 
-  it('does not judge values that are inserted twice, unknown results, other operations, failures and queues that start full', () => {
+  it('does not apply to duplicate values, unknown results, other operations, failures or a non-empty initial queue', () => {
     expect(reasonOf('0 enqueue 1, 0 ok, 0 enqueue 1, 0 ok')).toBe('1 is inserted twice')
     expect(reasonOf('0 dequeue, 0 ok ?')).toContain('is unknown')
     expect(reasonOf('0 size, 0 ok 1')).toBe('size is none of enqueue, dequeue')

@@ -9,7 +9,7 @@ const object: Clients = { spec: register as unknown as Spec, calls: [(n) => ['wr
 
 const { sentenceOf, orderOf, reasonOf } = saidBy(registerZones, null)
 
-describe('zones of a register', () => {
+describe('the register monitor', () => {
   itConforms(registerZones, object)
 
   it('rejects a stale read after a completed write', () => {
@@ -35,15 +35,15 @@ describe('zones of a register', () => {
     expect(sentenceOf('0 read, 0 ok 1, 1 write 1, 1 ok')).toContain('before the write 1 by process 1 began')
   })
 
-  it('lets a pending write happen where its value was read, and leaves it out otherwise', () => {
+  it('linearizes a crashed write only if its value was read', () => {
     expect(orderOf('0 write 1, 1 read, 1 ok null, 1 read, 1 ok 1, 2 write 2')).toBe('read 1, write 0, read 1')
   })
 
-  it('places reads of which nobody knows what they returned', () => {
+  it('includes reads with unknown results in the linearization', () => {
     expect(orderOf('0 write 1, 0 ok, 1 read, 1 ok ?, 0 write 2, 0 ok')).toBe('write 0, read 1, write 0')
   })
 
-  it('does not judge values that are written twice or are there from the start', () => {
+  it('does not apply to duplicate writes, a write of the initial value, or compare-and-set', () => {
     expect(reasonOf('0 write 1, 0 ok, 0 write 1, 0 ok')).toBe('1 is written twice')
     expect(reasonOf('0 write null, 0 ok')).toBe('the initial value null is written again')
     expect(reasonOf('0 cas [1,2], 0 ok')).toBe('cas is neither read nor write')
