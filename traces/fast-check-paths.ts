@@ -1,15 +1,18 @@
-/** Paths of a model as an arbitrary: an action among those that are enabled, then one of its ways; shrunk by leaving out steps. */
+/**
+ * A fast-check arbitrary for paths through a model. Each step picks an enabled action uniformly, then one of that action's transitions.
+ * Paths shrink by removing steps.
+ */
 import fc from 'fast-check'
 import { type Simulation, UserError } from '../checker/index.ts'
 import { groupBy } from '../core/collections.ts'
 import { beginning, continuations, initialPaths, type StatePath, shorter } from './fuzz/path.ts'
 
 export interface PathOptions {
-  /** Steps at most. */
+  /** The maximum number of steps. */
   readonly maxLength: number
-  /** How many steps of a path were needed for it to fail, if that is known. */
+  /** Returns the length of the prefix at which a path failed, if recorded. */
   readonly needed?: (path: StatePath) => number | undefined
-  /** Makes paths as short as can be, by many tries. */
+  /** Enables more expensive shrinking; see `shrinkPath`. */
   readonly isThorough?: boolean
 }
 
@@ -54,17 +57,17 @@ export class PathArbitrary extends fc.Arbitrary<StatePath> {
   }
 }
 
-/** A path on which the test fails. */
+/** A shrunk path on which the test fails. */
 export interface Failing {
   readonly path: StatePath
-  /** How often it got shorter. */
+  /** The number of successful shrinks. */
   readonly shrinks: number
 }
 
 /**
- * Draws one path and, if the test fails on it, makes it as short as can be.
+ * Generates one path and tests it. Returns the shrunk path if the test fails, otherwise null.
  *
- * @param test whether the implementation did as the model
+ * @param test Resolves to true if the implementation conforms on the path.
  */
 export async function failingPath(
   paths: PathArbitrary,
@@ -75,7 +78,7 @@ export async function failingPath(
   return counterexample === null ? null : { path: counterexample[0], shrinks: numShrinks }
 }
 
-/** An action that can be taken in many ways, for many clients say, must not crowd the others out. */
+/** Groups paths by their last action, so that an action with many instances does not dominate the random choice. */
 function byAction(paths: readonly StatePath[]): readonly (readonly StatePath[])[] {
   return Object.values(groupBy(paths, ({ transitions }) => transitions.at(-1)?.action ?? ''))
 }

@@ -1,12 +1,14 @@
 /**
- * A trace in the Informal Trace Format of Apalache and Quint (ADR 015 of Apalache): a variable for each slot or family of slots, and
- * `action`, what was done to come to the state (`action_` in a model with a slot of that name).
+ * Exports a trace in the Informal Trace Format (ITF) of Apalache and Quint; see Apalache's ADR 015. Each slot or slot family becomes a
+ * variable. An extra variable, `action`, holds the step that produced the state. Underscores are appended to its name if the model already
+ * uses it.
  */
 import type { Json, State } from '../../checker/index.ts'
 import { type Drawable, drawable } from '../drawing/drawable.ts'
 import { shownArguments } from '../drawing/execution.ts'
 import { type Replay, stepText } from './replay.ts'
 
+/** Serializes a trace as an ITF document. */
 export function traceItf(replayed: Replay | Drawable): string {
   const { trace, execution } = drawable(replayed)
   const { slots, states } = execution
@@ -53,7 +55,7 @@ function elements(value: Json): unknown[] {
   return (value as readonly Json[]).map(itfValue)
 }
 
-/** ITF has no fractions and no null, and reserves field names that start with `#`. */
+/** Encodes a JSON value for ITF, which has no fractions or null and reserves field names that start with `#`. */
 function itfValue(value: Json): unknown {
   if (typeof value === 'number')
     return Number.isInteger(value) ? { '#bigint': String(BigInt(value)) } : { '#unserializable': String(value) }

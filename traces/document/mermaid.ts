@@ -1,11 +1,14 @@
-/** A trace as a sequence diagram in Mermaid, for places that draw Markdown. */
+/** Exports a trace as a Mermaid sequence diagram, for embedding in Markdown. */
 import { visible } from '../../core/text/characters.ts'
 import { type Drawable, drawable } from '../drawing/drawable.ts'
 import { literal } from '../drawing/literal.ts'
 import { type DrawnMessage, type SlotChange, tellStory } from '../drawing/story.ts'
 import { type Replay, stepText } from './replay.ts'
 
-/** Messages are drawn where they arrive; what an action is stands over who takes it. */
+/**
+ * Returns the Mermaid source for a trace. Each message is drawn at the step that delivers it, and each action is a note over the acting
+ * party.
+ */
 export function traceMermaid(replayed: Replay | Drawable): string {
   const { trace, execution } = drawable(replayed)
   const { nodes, parties, steps, inFlight } = tellStory(execution)
@@ -34,7 +37,7 @@ export function traceMermaid(replayed: Replay | Drawable): string {
   ].join('\n  ')}\n`
 }
 
-/** What comes into a member of a family of collections, or leaves it. */
+/** Describes an element added to or removed from an indexed collection such as `queue[1]`. Returns no lines for other changes. */
 function contentText({ slot, sign, argument }: SlotChange): string[] {
   return sign !== '' && slot.endsWith(']') ? [`${slot}: ${sign} ${literal(argument, 80)}`] : []
 }

@@ -1,10 +1,10 @@
 /**
- * Makes a counterexample 1-minimal: after it, no single step can be removed so that the rest still runs and ends in a
- * violation of the same property (and the same part of it). For traces of walks and of depth-first search, which are
- * long; those of breadth-first search are shortest already.
+ * Counterexample minimization. The result is 1-minimal: removing any single step yields a trace that either cannot run or no longer
+ * violates the same part of the same property. This is useful for the long traces found by random walks and depth-first search.
+ * Breadth-first search already finds shortest traces.
  *
- * A candidate leaves out a run of steps, and with them every later step that is then not enabled. It starts from the states of the
- * current trace, ends as soon as it meets them again, and what was executed or judged once is remembered.
+ * Each candidate removes a contiguous range of steps, and also skips later steps that are no longer enabled. It executes from the state
+ * before the range and stops as soon as it rejoins the current trace. Transitions and their property checks are cached across candidates.
  */
 import {
   type CheckResult,
@@ -26,18 +26,25 @@ import { type Run, runsToLeaveOut } from '../../core/shrink.ts'
 import type { TraceDocument } from './format.ts'
 import { type Claim, findClaim, findingText, replay } from './replay.ts'
 
-/** The 1-minimal form of a counterexample (or of a witness), verified by replay. Lassos stay as they are. */
+/**
+ * Returns a 1-minimal version of a counterexample or witness, verified by replay. Lassos are returned unchanged.
+ *
+ * @throws UserError `bad-trace` if the trace does not fit the model or does not violate (or witness) its property
+ * @example
+ * const shorter = minimize(model, trace)
+ * console.log(showTrace(model, shorter))
+ */
 export function minimize(model: Model, trace: TraceDocument): TraceDocument {
   return finish(minimizing(model, trace))
 }
 
 /**
- * The same, in slices: yields the number of steps left now and then. Every trace on the way is a counterexample, so
- * that a caller may stop early: `next('stop')` makes it return what it has, which is then shorter but not 1-minimal.
+ * Incremental version of `minimize`. Yields the current number of steps after each candidate. Call `next('stop')` to finish early: the
+ * result is still a valid counterexample, but may not be 1-minimal.
  */
 export function* minimizing(model: Model, trace: TraceDocument): Generator<number, TraceDocument, 'stop' | undefined> {
   const whole = replay(model, trace)
-  // The stem of a lasso is shortest already, and its loop is short.
+  // A lasso's stem is already shortest and its loop is short.
   if (trace.loop !== undefined && whole.finding !== null) return trace
   if (whole.finding === null)
     throw new UserError('bad-trace', `the trace does not show its property, ${trace.property}; there is nothing to minimize`)
@@ -51,7 +58,7 @@ export function* minimizing(model: Model, trace: TraceDocument): Generator<numbe
   return documentOf(model, { ...trace, part: whole.finding.part }, path)
 }
 
-/** Minimizes every counterexample of a check result, or its witness, in slices like `minimizing`. */
+/** Minimizes every counterexample (or the witness) in a check result. Yields progress like `minimizing`. */
 export function* minimizingResult(model: Model, result: CheckResult): Generator<number, CheckResult, 'stop' | undefined> {
   const violations: Violation[] = []
   for (const violation of foundBy(result)) {
@@ -66,7 +73,7 @@ export function* minimizingResult(model: Model, result: CheckResult): Generator<
   }
   return {
     ...result,
-    // Different counterexamples may have one and the same shortest form.
+    // Different counterexamples can minimize to the same trace.
     violations:
       result.witness === null ? uniqBy(violations, ({ trace }) => canonicalKey([trace.property, trace.initial, trace.steps])) : [],
     properties: Object.fromEntries(Object.entries(result.properties).map(([name, property]) => [name, shortened(name, property)])),
@@ -74,20 +81,24 @@ export function* minimizingResult(model: Model, result: CheckResult): Generator<
 }
 
 interface Path {
-  /** One more than steps. No state but the last has what the trace claims. */
+  /** Has one more entry than `steps`. The claim first holds at the last state. */
   readonly states: readonly Known[]
   readonly steps: readonly TraceStep[]
 }
 
-/** A state with what is known of its successors, so that no step is executed or judged twice. */
+/**
+ * An interned state with its cached transitions, keyed by action and arguments. A null entry marks a step that is disabled or leaves the
+ * boundary.
+ */
 interface Known {
   readonly state: State
   readonly next: Map<string, { readonly to: Known; readonly claimed: boolean } | null>
 }
 
-// Bounds the memory; forgetting costs time only.
+// The cache is cleared at this size to bound memory. Clearing it affects only speed.
 const knownMax = 100_000
 
+/** Executes and caches candidate paths for one claim. */
 class Search {
   readonly #sim: Simulation
   readonly #claim: Claim
@@ -99,14 +110,16 @@ class Search {
     this.#claim = claim
   }
 
-  /** The path up to the first state that has what the trace claims. */
+  /** Returns the shortest prefix of the path that establishes the claim. */
   truncate(states: readonly State[], steps: readonly TraceStep[]): Path {
     const first = states.findIndex((state, i) => this.#claimed(states[i - 1] ?? null, state))
     invariant(first >= 0, 'the replay found the claim in the last state')
     return { states: states.slice(0, first + 1).map((state) => this.#intern(state)), steps: steps.slice(0, first) }
   }
 
-  /** The path without some steps, and without those that are then not enabled; `null` if that does not lead to the claim. */
+  /**
+   * Removes the steps in `[from, to)` and any later steps that become disabled. Returns null if the result does not establish the claim.
+   */
   without(path: Path, { from, to }: Run): Path | null {
     const states: Known[] = []
     const steps: TraceStep[] = []
@@ -116,7 +129,7 @@ class Search {
       steps: [...path.steps.slice(0, from), ...steps, ...path.steps.slice(k)],
     })
     for (let k = to; k < path.steps.length; k++) {
-      // Met the current trace again: the rest of it leads to the claim.
+      // The candidate has rejoined the current trace, whose remaining steps establish the claim.
       if (at === path.states[k]) return joined(k)
       const step = path.steps[k] as TraceStep
       const taken = this.#take(at, step)
@@ -153,7 +166,7 @@ class Search {
   }
 }
 
-/** The document of a path, after one more execution from scratch. */
+/** Builds the trace document for a path, replaying it from the start to verify it without the cache. */
 function documentOf(model: Model, trace: TraceDocument, path: Path): TraceDocument {
   const shorter = { ...trace, steps: path.steps.map(({ action, args, process }) => ({ action, args, process })) }
   const { finding } = replay(model, shorter)

@@ -1,14 +1,18 @@
-/** A path of a model as a trace document. */
+/** Builds trace documents from paths through a model. */
 import type { Json, Program, TraceStep } from '../../checker/index.ts'
 import type { TraceDocument } from './format.ts'
 
-/** How the path came about, and what it shows. */
+/** The fields of a trace document that record how the path was found and which property it concerns. */
 export type PathOrigin = Omit<TraceDocument, 'schema' | 'model' | 'constants' | 'bugs' | 'initial' | 'steps'>
 
-/** What a path says that shows no property: that the model allows these steps. */
+/** The property fields of a trace that claims only that the model allows its steps. */
 export const noProperty = { property: '', kind: 'path' } as const
 
-/** @param initial the values of the first state, by the names of slots */
+/**
+ * Builds a schema 1 trace document for a path.
+ *
+ * @param initial The initial state, keyed by slot name.
+ */
 export function pathDocument(
   { model, constants, bugs }: Program,
   origin: PathOrigin,

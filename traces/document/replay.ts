@@ -1,6 +1,6 @@
 /**
- * Re-executes a trace in its model, by the simulation, which shares nothing with the engine: what the engine claims is
- * thereby verified independently. A trace that no longer fits the model is refused with the step where it stops fitting.
+ * Re-executes a trace in its model. Replay uses the simulator, which is independent of the search engine, so it also verifies the engine's
+ * results. If the trace no longer fits the model, the error identifies the first step that fails.
  */
 import {
   type Finding,
@@ -25,29 +25,33 @@ import { clip } from '../../core/text/text.ts'
 import { literal } from '../drawing/literal.ts'
 import { propertiesOf, type TraceDocument } from './format.ts'
 
-/** A trace with its states, rebuilt. */
+/** A trace together with its reconstructed states and transitions. */
 export interface Replay {
   readonly trace: TraceDocument
   readonly program: Program
   readonly simulation: Simulation
-  /** The initial state and the state after each step: one more than there are steps. */
+  /** The initial state, followed by the state after each step. */
   readonly states: readonly State[]
   readonly transitions: readonly Transition[]
-  /** What the trace claims, found again at its end: its violation, or its witness. `null` if that no longer occurs, and of a `path`, which claims nothing. */
+  /** The violation or witness found at the end of the trace. Null if it no longer occurs, or if the trace is a `path`. */
   readonly finding: Finding | null
-  /** Of a lasso that is no counterexample any more, why it is not. */
+  /** The reason a lasso is no longer a counterexample. */
   readonly refused?: string
 }
 
-/** What a trace says about its end: this property, and this part of it if it has parts. */
+/** The property that a trace claims to violate or witness. A null `part` matches any part. */
 export interface Claim {
   readonly property: string
   readonly part: string | null
 }
 
 /**
- * Rebuilds every state of a trace.
- * @throws UserError `bad-trace` where the trace does not fit the model (any more)
+ * Re-executes a trace, reconstructing every state and checking its property again.
+ *
+ * @throws UserError `bad-trace` if the trace does not fit the model
+ * @example
+ * const { states, finding } = replay(model, trace)
+ * if (finding === null) console.log('the violation no longer occurs')
  */
 export function replay(model: Model, trace: TraceDocument): Replay {
   const instance = programOf(model, trace)
@@ -58,7 +62,8 @@ export function replay(model: Model, trace: TraceDocument): Replay {
   for (const [i, step] of trace.steps.entries()) {
     const taken = sim.take(states[i] as State, step)
     if ('refused' in taken) throw refuse(trace, `step ${i + 1}, ${stepText(step)}, is not possible: ${taken.refused}`)
-    // A real run, which a path may explain, is not bound by what keeps a search finite; nor is what a property says of steps that leave.
+    // The boundary exists only to keep searches finite. It does not apply to paths, which may describe real runs, or to the last step if
+    // the property also covers steps that leave the boundary.
     const isJudged = i === trace.steps.length - 1 && property?.kind === 'step' && property.isOfExits === true
     if (trace.kind !== 'path' && !isJudged && !sim.inside(taken.after))
       throw refuse(trace, `step ${i + 1}, ${stepText(step)}, is not possible: it leaves the boundary`)
@@ -76,27 +81,30 @@ export function replay(model: Model, trace: TraceDocument): Replay {
     return { trace, program: instance, simulation: sim, states, transitions, ...outcome }
   }
   const { part = null } = trace
-  // A part that the property no longer has may have another name by now.
+  // The part may have been renamed, so accept any part if it no longer exists.
   const isGone = part !== null && property !== undefined && 'parts' in property && !Object.hasOwn(property.parts, part)
   const claim: Claim = { property: trace.property, part: isGone ? null : part }
   const finding = findClaim(sim, claim, states.at(-2) ?? null, states.at(-1) as State)
   return { trace, program: instance, simulation: sim, states, transitions, finding }
 }
 
-/** The finding that a claim speaks of, in a state or in the step that led there; `null` if it is not so. */
+/**
+ * Returns the finding that matches the claim, or null. Step properties are checked on the transition from `before` to `after`, and other
+ * properties on `after`.
+ */
 export function findClaim(sim: Simulation, claim: Claim, before: State | null, after: State): Finding | null {
   const step = sim.program.properties.get(claim.property)?.kind === 'step'
   const findings = step ? (before === null ? [] : sim.judgeStep(before, after)) : sim.judge(after)
   return findings.find(({ property, part }) => property === claim.property && (claim.part === null || part === claim.part)) ?? null
 }
 
-/** What is wrong, with the part of the property that failed. */
+/** Formats a finding's message, prefixed with the name of the violated part. */
 export function findingText({ property, part, message }: Pick<Finding, 'property' | 'part' | 'message'>): string {
   if (part === null || message.startsWith(part)) return message === '' ? property : message
   return message === '' ? part : `${part}: ${message}`
 }
 
-/** A step as text: `receive(1, {from: 0, message: ping})`. */
+/** Formats a step, such as `receive(1, {from: 0, message: ping})`. The arguments are truncated to `max` columns. */
 export function stepText({ action, args }: Pick<TraceStep, 'action' | 'args'>, max = 60): string {
   return `${action}(${clip(args.map((arg) => literal(arg)).join(', '), max)})`
 }
@@ -119,6 +127,7 @@ function programOf(model: Model, trace: TraceDocument): Program {
   return instance
 }
 
+/** Calls `f`, and reports user errors that are not faults of the model itself as a mismatch between trace and model. */
 function fitting<T>(trace: TraceDocument, f: () => T): T {
   try {
     return f()
@@ -136,7 +145,10 @@ function initialState(sim: Simulation, trace: TraceDocument): State {
   return match
 }
 
-/** Names the first slot that tells the trace's initial state from all of the model's. */
+/**
+ * Describes the first slot in which the trace's initial state differs from all of the model's initial states. Returns '' if no single slot
+ * does.
+ */
 function difference(sim: Simulation, states: readonly State[], initial: Readonly<Record<string, Json>>): string {
   const names = sim.program.shape.slots.map(({ name }) => name)
   const gone = Object.keys(initial).find((name) => !names.includes(name))

@@ -1,17 +1,17 @@
-/** What changed between two values of a cell, path by path: `log[2]: + {term: 3}` rather than the whole log twice. */
+/** Structural diff of JSON values, so that a step can show `log[2]: + {term: 3}` instead of two complete logs. */
 import type { Json } from '../../checker/index.ts'
 import { sameJson } from '../../core/json.ts'
 import { visible } from '../../core/text/text.ts'
 import { literal, tagOf } from './literal.ts'
 
-/** A change at a path inside a value; `before` or `after` is absent where something came or went. */
+/** A change at a path inside a value. `before` is absent for an addition and `after` for a removal. */
 export interface Change {
   readonly path: string
   readonly before?: Json
   readonly after?: Json
 }
 
-/** The changes that lead from one value to another, in the order of the keys. */
+/** Returns the changes from `before` to `after` in key order, with paths prefixed by `path`. */
 export function diff(before: Json, after: Json, path: string): Change[] {
   if (sameJson(before, after)) return []
   if (Array.isArray(before) && Array.isArray(after)) return arrays(before, after, path)
@@ -19,7 +19,7 @@ export function diff(before: Json, after: Json, path: string): Change[] {
   return [{ path, before, after }]
 }
 
-// Up to this width, an array is easier to read as a whole than as its parts.
+// Arrays up to this width are easier to read whole than element by element.
 const wholeMax = 24
 
 function arrays(before: readonly Json[], after: readonly Json[], path: string): Change[] {
@@ -42,7 +42,7 @@ function records(before: JsonRecord, after: JsonRecord, path: string): Change[] 
   const names = [...new Set([...Object.keys(before), ...Object.keys(after)])]
   const shared = names.filter((name) => Object.hasOwn(before, name) && Object.hasOwn(after, name))
   const tag = tagOf(after)
-  // Another variant is another value altogether.
+  // A change of variant is reported as a replacement of the whole value.
   if (shared.length === 0 || (tag !== undefined && before[tag] !== after[tag] && names.length > 1)) return [{ path, before, after }]
   return names.flatMap((name): Change[] => {
     const inside = /^[\p{L}_$][\p{L}\p{N}_$]*$/u.test(name) ? `${path}.${name}` : `${path}[${visible(JSON.stringify(name))}]`

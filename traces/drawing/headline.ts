@@ -1,11 +1,11 @@
-/** What a trace shows, in two sentences: what happened here, and the rule that it breaks. */
+/** Summarizes a trace in two sentences: the specific failure and the general rule that it violates. */
 import { visible } from '../../core/text/text.ts'
 import { findingText } from '../document/replay.ts'
 import type { Drawable } from './drawable.ts'
 
 export interface Headline {
   readonly headline: string
-  /** What is violated or witnessed in general, and its name where the headline does not have it. */
+  /** The property's description. `name` is null if the headline already contains it. */
   readonly rule: { readonly name: string | null; readonly text: string } | null
 }
 
@@ -14,14 +14,14 @@ export function answerOf({ trace, sentence }: Pick<Drawable, 'trace' | 'sentence
   const name = visible(property)
   const rule = visible(sentence)
   const verb = kind === 'sometimes' ? 'is witnessed' : 'is violated'
-  // Where a property does not say what is wrong here, the message repeats its sentence.
+  // A property without a specific message reports its description instead, which should not be printed twice.
   const isNews = kind === 'sometimes' || (finding.message !== '' && !(sentence !== '' && finding.message.endsWith(sentence)))
   if (!isNews || (finding.message === '' && rule === ''))
     return {
       headline: `${name} ${verb}${finding.part ? `: ${visible(finding.part)}` : ''}`,
       rule: rule === '' ? null : { name: null, text: rule },
     }
-  // The part of a step property is the cell that changed, which its message does not name.
+  // The part of a step property is the cell that changed, which the message does not include.
   const happened = visible(kind === 'step' ? findingText(finding) : finding.message)
   const where = finding.part && kind !== 'step' && !finding.message.startsWith(finding.part) ? ` (${visible(finding.part)})` : ''
   return {

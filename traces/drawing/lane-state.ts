@@ -1,39 +1,44 @@
 /**
- * The state of each lane: its slots as a table with a column for each lane, and what it is in a word, such as `leader`. Wrong states of
- * distributed systems are seen across their nodes. Pages use this, too: it needs nothing of Node.
+ * Presents state per lane, because errors in distributed systems are easiest to see by comparing nodes. Builds tables with one column per
+ * lane, and a one-word status for each lane, such as `leader`. This module also runs in browsers and must not import Node APIs.
  */
 import type { Json } from '../../core/json.ts'
 import { wordOf } from './literal.ts'
 
+/** A state, keyed by slot name. */
 export type StateRecord = Readonly<Record<string, Json>>
 
-/** A lane with the names of its own slots, the most telling one first. */
+/** A lane with the names of the slots it owns, most informative first. */
 export interface OwningLane {
   readonly slots: readonly string[]
 }
 
-/** `server 0`; `node 0` where it has a number only. */
+/** Returns a title such as `server 0`, or `node 0` for a lane without a role. */
 export function laneTitle({ name, kind }: { readonly name: string; readonly kind: string }): string {
   return kind === 'node' ? `node ${name}` : name
 }
 
-/** Lanes that are alike, such as all servers. */
+/** A table of lanes that own the same slot families, such as all servers. */
 export interface LaneTable {
   /** Indices of the lanes. */
   readonly lanes: readonly number[]
   readonly fields: readonly LaneField[]
 }
 
-/** A row of a table. */
+/** A row of a `LaneTable`. */
 export interface LaneField {
   readonly name: string
-  /** Of each lane, the slot that has it. */
+  /** The slot that contains the field, for each column. */
   readonly slots: readonly string[]
-  /** Where in the slot it is; null: it is the whole slot. */
+  /** The field's key within the slot, or null if the field is the whole slot. */
   readonly key: string | null
 }
 
-/** @param states those whose fields there shall be rows for */
+/**
+ * Groups lanes into tables by the slot families they own.
+ *
+ * @param states The states to collect fields from.
+ */
 export function laneTables(lanes: readonly OwningLane[], states: readonly StateRecord[]): readonly LaneTable[] {
   const alike = new Map<string, number[]>()
   for (const [lane, { slots }] of lanes.entries()) {
@@ -54,17 +59,17 @@ export function fieldValue(state: StateRecord | undefined, { slots, key }: LaneF
   return key === null ? value : isRecord(value) && Object.hasOwn(value, key) ? value[key] : undefined
 }
 
-/** Whether a field is the same in two states, for all lanes. */
+/** Tests whether a field is equal in two states for every lane. */
 export function isSameField(field: LaneField, a: StateRecord | undefined, b: StateRecord | undefined): boolean {
   return field.slots.every((_, column) => sameValue(fieldValue(a, field, column), fieldValue(b, field, column)))
 }
 
-/** The keys of what is in a state are in order. */
+/** Compares values by their JSON text, which is valid because object keys in states are sorted. */
 export function sameValue(a: Json | undefined, b: Json | undefined): boolean {
   return a === b || JSON.stringify(a) === JSON.stringify(b)
 }
 
-/** What is a word, such as a role, comes first. */
+/** Returns a table's rows, expanding records into one row per key. Fields with one-word values come first. */
 function fieldsOf(columns: readonly (readonly string[])[], states: readonly StateRecord[]): readonly LaneField[] {
   const isWord = (field: LaneField): boolean =>
     states.every((state) => field.slots.every((_, column) => wordOf(fieldValue(state, field, column)) !== null))
@@ -72,7 +77,7 @@ function fieldsOf(columns: readonly (readonly string[])[], states: readonly Stat
     const slots = columns.map((own) => own[i] ?? '')
     const values = states.flatMap((state) => slots.map((name) => state[name]))
     if (!values.every((value) => isRecord(value) && wordOf(value) === null)) return [{ name: familyOf(slot), slots, key: null }]
-    // Two records of a lane may have fields of one name.
+    // Prefix the keys of all but the first slot, because two records can have the same key.
     const prefix = i === 0 ? '' : `${familyOf(slot)}.`
     const keys = [...new Set(values.flatMap((value) => Object.keys(value as StateRecord)))]
     return keys.map((key) => ({ name: prefix + key, slots, key }))
@@ -80,18 +85,19 @@ function fieldsOf(columns: readonly (readonly string[])[], states: readonly Stat
   return [...fields.filter(isWord), ...fields.filter((field) => !isWord(field))]
 }
 
-/** What a lane is from one state to another. */
+/** A range of consecutive states in which a lane has the same status word. */
 export interface WordRun {
   readonly word: string
   readonly from: number
-  /** The last state of the run. */
+  /** The index of the last state, inclusive. */
   readonly to: number
-  /** 0: what lanes are at first; others in the order in which they come. */
+  /** 0 for a status present in the initial state. Others are numbered from 1 in order of first appearance. */
   readonly rank: number
 }
 
 /**
- * Of each lane, what it is in each state: by the first of its fields that is a word in all of them, and changes. Empty where it has none.
+ * Returns each lane's status over time. The status is the first field that is a single word in every state and changes at least once. A
+ * lane without such a field has no runs.
  */
 export function laneWords(lanes: readonly OwningLane[], states: readonly StateRecord[]): readonly (readonly WordRun[])[] {
   const runs: WordRun[][] = lanes.map(() => [])
@@ -116,7 +122,7 @@ export function laneWords(lanes: readonly OwningLane[], states: readonly StateRe
   return runs
 }
 
-/** `server` of `server[1]`. */
+/** Strips the index from a slot name: `server[1]` becomes `server`. */
 export function familyOf(slot: string): string {
   return slot.replace(/\[\d+\]$/, '')
 }

@@ -1,4 +1,4 @@
-/** The picture beside the text: one vertical line per party, and arrows that cross them. */
+/** Draws the terminal sequence diagram: one vertical line per party, with arrows between them. */
 import { type Span, type Style, type StyledText, span } from '../../core/text/text.ts'
 
 export type ArrowKind = 'sent' | 'arrived' | 'lost'
@@ -12,30 +12,30 @@ export interface LaneArrow {
 export interface RowOptions {
   /** The node that acts in this row. */
   readonly acting?: number | null
-  /** What stands for it; a dot by default. */
+  /** The symbol for the acting node. Defaults to a dot. */
   readonly sign?: string
   readonly arrow?: LaneArrow
-  /** What a partition does in this row to the nodes that it cuts off. */
+  /** Set if a network partition begins or ends in this row. */
   readonly cut?: 'begins' | 'ends'
 }
 
-/** `c` and `0` of client 0; either may be empty. */
+/** A lane's short name, such as `c` and `0` for client 0. Either part may be empty. */
 export interface LaneName {
   readonly role: string
   readonly number: string
 }
 
-/** How a lane is drawn by what it is: as at first, in the next of the words for it, and in all later ones. */
+/** Line characters by status rank (see `WordRun.rank`): 0, 1, and 2 or more. */
 export const laneLines: readonly [string, string, string] = ['│', '┇', '┃']
 
-/** Draws rows of equal width; remembers who is cut off by a partition, and what each one is. */
+/** Draws diagram rows of equal width, tracking each node's status and whether it is partitioned. */
 export class Lanes {
   readonly #nodes: readonly number[]
   readonly #gap: number
   #cutOff: ReadonlySet<number> = new Set()
   readonly #ranks = new Map<number, number>()
 
-  /** @param gap columns from one lane to the next, at least 2 */
+  /** @param gap The distance between lanes in columns, at least 2. */
   constructor(nodes: readonly number[], gap: number) {
     this.#nodes = nodes
     this.#gap = gap
@@ -49,17 +49,17 @@ export class Lanes {
     return this.#nodes.includes(node)
   }
 
-  /** Which nodes lines are doubled for, from the next row on. */
+  /** Sets the partitioned nodes, which are drawn with double lines from the next row on. */
   cutOff(nodes: readonly number[]): void {
     this.#cutOff = new Set(nodes)
   }
 
-  /** From the next row on; see `WordRun.rank`. */
+  /** Sets a node's status rank (see `WordRun.rank`) from the next row on. */
   become(node: number, rank: number): void {
     this.#ranks.set(node, rank)
   }
 
-  /** One line of names, or a line of roles and one of numbers where they need more room than there is between two lanes. */
+  /** Returns one line of names, or separate lines for roles and numbers if the names do not fit between the lanes. */
   header(name: (node: number) => LaneName): StyledText[] {
     const names = this.#nodes.map(name)
     const isRoomy = names.every(({ role, number }) => role === '' || role.length + number.length < this.#gap)
@@ -117,7 +117,7 @@ function corner(left: boolean, right: boolean, doubled: boolean): string {
   return left ? (doubled ? '╢' : '┤') : doubled ? '╟' : '├'
 }
 
-/** Neighbours of one style become one span. */
+/** Merges adjacent spans that have the same style. */
 function joined(cells: readonly Span[]): StyledText {
   const spans: Span[] = []
   for (const cell of cells) {

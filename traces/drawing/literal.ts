@@ -1,21 +1,22 @@
-/** Plain data as short, readable text: `requestVote{term: 1, log: [{term: 1}]}`. Meant for people; it does not parse back. */
+/** Formats JSON values compactly, such as `requestVote{term: 1, log: [{term: 1}]}`. The output is for display and cannot be parsed back. */
 import type { Json } from '../../core/json.ts'
 import { clip, visible } from '../../core/text/characters.ts'
 
 /**
- * A value as text on one line. Words stay unquoted; an object with a tag (see `tagOf`) shows it in front.
- * @param max the width beyond which the text is cut, with an ellipsis
+ * Formats a value on one line. Single words are not quoted, and an object's tag (see `tagOf`) precedes its braces.
+ *
+ * @param max The width at which the text is truncated with an ellipsis.
  */
 export function literal(value: Json, max: number = Number.POSITIVE_INFINITY): string {
   return clip(text(value), max)
 }
 
-/** The field that tells variants apart, if there is one: `kind`, `type` or `is`, with a word as its value. */
+/** Returns the name of an object's discriminant field: the first of `kind`, `type` and `is` whose value is a single word. */
 export function tagOf(value: Readonly<Record<string, Json>>): string | undefined {
   return ['kind', 'type', 'is'].find((name) => Object.hasOwn(value, name) && isWord(value[name]))
 }
 
-/** What a value is in one word, if it is one or has a tag. */
+/** Returns the value if it is a single word, its tag value if it is a tagged object, and null otherwise. */
 export function wordOf(value: Json | undefined): string | null {
   if (isWord(value)) return value
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return null
@@ -24,16 +25,16 @@ export function wordOf(value: Json | undefined): string | null {
   return tag === undefined ? null : (variant[tag] as string)
 }
 
-/** What a message is, in a word or by its beginning: what it says stands elsewhere. */
+/** Returns a short label for a message: its word or tag, or else the first 40 columns of its text. */
 export function kindOf(content: Json): string {
   return wordOf(content) ?? literal(content, 40)
 }
 
 const word = /^[\p{L}_][\p{L}\p{N}_-]*$/u
-// These would read as another value.
+// Strings that must be quoted so that they are not mistaken for other values.
 const reserved = new Set(['true', 'false', 'null'])
 
-/** Values of TLA+ specifications, which are texts in its notation: `"idle"`, `<<1, 2>>`, `{a, b}`, `[x |-> 1]`, `(a :> 1)`. */
+/** Matches TLA+ values, which are stored as strings in TLA+ notation: `"idle"`, `<<1, 2>>`, `{a, b}`, `[x |-> 1]`, `(a :> 1)`. */
 const notation = /^(?:"[^"\\]*"|<<.*>>|\{.*\}|\[.* \|-> .*\]|\(.* :> .*\))$/su
 
 function text(value: Json): string {

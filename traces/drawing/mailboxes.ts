@@ -1,14 +1,14 @@
-/** The slots that hold messages in flight: the inboxes and channels of the networks. All other collections are part of the state. */
+/** Identifies the slots that hold messages in flight: network inboxes and channels. Other collections are drawn as ordinary state. */
 import type { FlatSlot } from '../../checker/language/state.ts'
 
 export interface Mailbox {
   readonly to: number
-  /** The sender, where the mailbox is a channel. */
+  /** The sender of a channel, or null for an inbox. */
   readonly from: number | null
   readonly network: string
 }
 
-/** By slot. */
+/** Returns the mailboxes among `slots`, keyed by slot index. */
 export function mailboxes(slots: readonly Pick<FlatSlot, 'family' | 'index'>[]): ReadonlyMap<number, Mailbox> {
   const boxes = new Map<number, Mailbox>()
   for (const [at, { family, index }] of slots.entries()) {

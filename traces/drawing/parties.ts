@@ -1,7 +1,8 @@
-/** The names of lanes: those of the parties of a model's roles, then the numbers of whoever has a number only. */
+/** Display names for lanes. */
 import type { Role } from '../../checker/index.ts'
 import type { LaneName } from './lanes.ts'
 
+/** Maps lane numbers to names. The model's roles occupy consecutive lanes from 0, and any further lanes are identified by number. */
 export class Parties {
   readonly #roles: readonly Role[]
 
@@ -9,36 +10,36 @@ export class Parties {
     this.#roles = roles
   }
 
-  /** How many have a name. */
+  /** The number of lanes that belong to a role. */
   get count(): number {
     return this.#roles.reduce((sum, { count }) => sum + count, 0)
   }
 
-  /** `client 0`; the role alone where it has no numbers; the number where there is no role. */
+  /** Returns a name such as `client 0`. An unnumbered role has no number, and a lane without a role has only its number. */
   nameOf(lane: number): string {
     const place = this.#placeOf(lane)
     return place === null ? String(lane) : place.isNumbered ? `${place.role} ${place.number}` : place.role
   }
 
-  /** The same with `node` before a number alone. */
+  /** Like `nameOf`, but returns `node 3` for a lane without a role. */
   titleOf(lane: number): string {
     return this.#placeOf(lane) === null ? `node ${lane}` : this.nameOf(lane)
   }
 
-  /** As short as it can be beside another one: the number alone where both play the same role. */
+  /** Returns a lane's name for use next to `other`: only its number if both have the same role. */
   besideOf(lane: number, other: number | null): string {
     const [place, near] = [this.#placeOf(lane), other === null ? null : this.#placeOf(other)]
     return place?.isNumbered && place.role === near?.role ? String(place.number) : this.nameOf(lane)
   }
 
-  /** `c0`: what tells the role from the others, and the number. */
+  /** Returns an abbreviation such as `c0`: the shortest unique prefix of the role, and the number. */
   shortOf(lane: number): LaneName {
     const place = this.#placeOf(lane)
     if (place === null) return { role: '', number: String(lane) }
     return { role: this.#shortRole(place.role), number: place.isNumbered ? String(place.number) : '' }
   }
 
-  /** The short forms, and what they stand for where that is more. */
+  /** Returns each abbreviated role together with its full name. */
   legend(): readonly (readonly [short: string, name: string])[] {
     return this.#roles.flatMap(({ name, count }) =>
       count === 0 || this.#shortRole(name) === name ? [] : [[this.#shortRole(name), name] as const],

@@ -1,6 +1,7 @@
 /**
- * Draws a trace for a terminal or a bug report: one lane per party, messages from sender to receiver, and beside it what each
- * step did and changed. Below the last step stands why it is wrong, and then what is different from the beginning. Never wider than asked, and readable without colour.
+ * Renders a trace as text for a terminal or bug report. Each party has a lane, messages are arrows, and each step is described alongside.
+ * The verdict and the changes from the initial state follow the last step. The output fits the requested width and is readable without
+ * colour.
  */
 import type { Model, State } from '../../checker/index.ts'
 import { thrownText } from '../../core/errors.ts'
@@ -21,26 +22,29 @@ import { type DrawnMessage, isOutside, type TraceStory, tellStory } from './stor
 import { strategyNames } from './strategies.ts'
 
 export interface ShowOptions {
-  /** Columns that the picture may take; 80 by default. */
+  /** The maximum width in columns. Defaults to 80; values below 40 are treated as 40. */
   readonly width?: number
-  /** Whether to colour; the picture says the same without. */
+  /** Whether to use ANSI colours. Defaults to false. */
   readonly colour?: boolean
-  /** Whether the first and the last state are told; the steps tell what changes between them. Yes by default. */
+  /** Whether to print the initial and final states. Defaults to true. */
   readonly states?: boolean
 }
 
 const showOptionNames: OptionNames<ShowOptions> = { width: true, colour: true, states: true }
 
 /**
- * The picture of a trace, ready to print.
- * @throws UserError `bad-trace` where the trace does not fit the model
+ * Replays a trace and renders it as a text sequence diagram.
+ *
+ * @throws UserError `bad-trace` if the trace does not fit the model
+ * @example
+ * console.log(showTrace(model, trace, { width: 100, colour: true }))
  */
 export function showTrace(model: Model, trace: TraceDocument, options: ShowOptions = {}): string {
   requireOptions('showTrace', options, showOptionNames)
   return showReplay(replay(model, trace), options)
 }
 
-/** The same for a trace that has been replayed already. */
+/** Like `showTrace`, for a trace that has already been replayed. */
 export function showReplay(replayed: Replay | Drawable, options: ShowOptions = {}): string {
   requireOptions('showReplay', options, showOptionNames)
   const { width: asked = 80, colour = false, states = true } = options
@@ -77,7 +81,7 @@ function finalState(drawn: Drawable, story: TraceStory, width: number): StyledTe
   return [...tables, ...others.flatMap((text) => wrap(text, { width, indent: 2, linesMax })), []]
 }
 
-/** What a TLA+ specification has shown of each state. */
+/** Renders the value of a TLA+ specification's ALIAS in each state. Returns no lines if there is no ALIAS. */
 function aliased({ program: { tlc }, simulation, states }: Replay, width: number): StyledText[] {
   if (tlc === null || tlc.alias === null) return []
   const { name, of } = tlc.alias
@@ -96,7 +100,7 @@ function aliased({ program: { tlc }, simulation, states }: Replay, width: number
 const environment = -1
 const widthMin = 40
 const inFlightMax = 6
-/** Of a value. */
+/** The maximum number of lines for one value. */
 const linesMax = 6
 
 const symbolsOfLanes: Readonly<Record<string, string>> = {
@@ -128,7 +132,7 @@ function title({ trace, outdated }: Drawable, width: number): StyledText[] {
   return [[span(visible(trace.model), 'bold'), span(visible(about))], ...subtitles].flatMap((line) => wrap(line, { width, indent: 2 }))
 }
 
-/** How long the trace is; of a lasso, its stem and its loop. */
+/** Describes the trace's length, giving stem and loop separately for a lasso. */
 function lengthText({ steps, loop }: TraceDocument): string {
   if (loop === undefined) return counted(steps.length)
   const stem = loop === 0 ? '' : `${counted(loop)}, then `
@@ -143,14 +147,17 @@ function endLabel({ trace: { loop, steps } }: Drawable): string {
   return loop === undefined ? 'finally' : loop === steps.length ? 'for ever' : 'loops from'
 }
 
-/** Lines under a word in the margin. */
+/** Wraps `texts` and puts `label` in the left margin of the first line. */
 function labelled(label: string, texts: readonly StyledText[], width: number, most = linesMax): StyledText[] {
   const margin = 11
   const lines = texts.flatMap((text) => wrap(text, { width: width - margin, indent: 2, linesMax: most }))
   return lines.map((line, i) => [span((i === 0 ? label : '').padEnd(margin), 'dim'), ...line])
 }
 
-/** What a message says stands where it is sent. */
+/**
+ * Returns a `flatMap` callback that lists undelivered messages. Content is shown in full only for messages in the initial state, which have
+ * no sending step.
+ */
 function inFlight(parties: Parties): (message: DrawnMessage, i: number, all: readonly DrawnMessage[]) => StyledText[] {
   return ({ from, to, content, sent }, i, all) => {
     if (i >= inFlightMax && all.length > inFlightMax + 1) return i === inFlightMax ? [[span(`and ${all.length - inFlightMax} more`)]] : []
@@ -213,13 +220,13 @@ function endText(loop: number, steps: number, isFair: boolean): string {
   return `╰⟲ back to ${loop === 0 ? 'the initial state' : `the state after step ${loop}`}, forever`
 }
 
-/** How far lanes stand apart: as far as leaves enough room for the text; `null` where even close lanes leave none. */
+/** Returns the widest lane spacing that leaves enough room for the text, or null if the lanes do not fit at all. */
 function laneGap(nodes: number, width: number): number | null {
   const roomy = [6, 5, 4, 3].find((gap) => width - nodes * gap >= 44)
   return roomy ?? [3, 2].find((gap) => width - nodes * gap >= 26) ?? null
 }
 
-/** What the lines of lanes say: `candidate`, `leader`. */
+/** Returns legend entries that map each line style to its statuses, such as `candidate` or `leader`. */
 function wordsOfLines(words: readonly (readonly WordRun[])[]): Readonly<Record<string, string>> {
   const runs = words.flat()
   return Object.fromEntries(
@@ -230,7 +237,7 @@ function wordsOfLines(words: readonly (readonly WordRun[])[]): Readonly<Record<s
   )
 }
 
-/** Stands under the last step. */
+/** Renders the verdict printed below the last step. */
 function verdict({ trace, finding, execution: { steps }, refused, sentence }: Drawable): StyledText[] {
   const place =
     trace.loop !== undefined

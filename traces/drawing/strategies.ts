@@ -1,4 +1,4 @@
-/** How traces are found, in words. */
+/** Display names of the search strategies. */
 import type { TraceDocument } from '../document/format.ts'
 
 export const strategyNames: Readonly<Record<TraceDocument['strategy'], string>> = {

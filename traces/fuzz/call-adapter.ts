@@ -1,4 +1,4 @@
-/** Drives an implementation by calling functions: one for each step. */
+/** An adapter for in-process implementations, which executes each step by calling a function. */
 import type { Json } from '../../checker/index.ts'
 import { isPlainContainer } from '../../core/canonical-key.ts'
 import { plain } from '../../core/json.ts'
@@ -6,7 +6,7 @@ import type { Adapter, Capability, OperationResult, RealStep, StepResult } from 
 
 export interface CalledSystem {
   readonly start: () => unknown
-  /** By its name, what an operation calls, and whether what that returns is compared. */
+  /** For each operation name, the function to call and whether its return value is compared with the model. */
   readonly calls: ReadonlyMap<
     string,
     { readonly do: ((system: unknown, ...args: readonly never[]) => unknown) | null; readonly isCompared: boolean }
@@ -20,7 +20,7 @@ export class CallAdapter implements Adapter {
   readonly name: string
   readonly capabilities: ReadonlySet<Capability> = new Set(['operation'] as const)
   readonly #called: CalledSystem
-  /** What was started; in a box, since it may be anything. */
+  /** The running system, wrapped in an object because `start` may return any value, including null. */
   #running: { readonly system: unknown } | null = null
 
   constructor(name: string, called: CalledSystem) {
@@ -37,7 +37,7 @@ export class CallAdapter implements Adapter {
     return { outcome: await this.#call(this.#running.system, step.operation, step.argument as readonly never[]), completed: [] }
   }
 
-  /** What was started is stopped, and another one started. */
+  /** Stops the system and starts a new one. */
   async reset(): Promise<boolean> {
     await this.teardown()
     await this.setup()
@@ -73,10 +73,11 @@ export class CallAdapter implements Adapter {
 }
 
 /**
- * Data that compare: nothing is null, keys are in order, and the families of a model's state are lists. A copy, since an implementation
- * may go on to change what it has shown.
+ * Converts a value to JSON for comparison: undefined becomes null, keys are sorted and slot families become arrays. Returns a copy, because
+ * the implementation may mutate the original later.
  *
- * @throws UserError `not-plain-data` with what is not and where it comes from
+ * @param what Describes the value's source, for the error message.
+ * @throws UserError `not-plain-data` if the value cannot be represented as JSON
  */
 export function plainOf(value: unknown, what: string): Json {
   return plain(copied(value ?? null), what)

@@ -1,4 +1,4 @@
-/** An implementation of one's own as a target: what each action of a model is on the real thing, and what of it can be seen. */
+/** Turns a user's in-process implementation into a `Target` by mapping model actions to function calls. */
 
 import { type Json, type Model, type Simulation, type State, UserError } from '../../checker/index.ts'
 import { blameModel } from '../../checker/language/blame.ts'
@@ -12,30 +12,30 @@ import type { HistoryFinding, PlannedStep, Scenario } from '../replay/scenario.t
 import { openInProcess, type Target } from '../replay/target.ts'
 import { CallAdapter, type CalledSystem, plainOf } from './call-adapter.ts'
 
-/** A step of the model, as the functions below see it. `before` and `after` are states as the model's own functions see them. */
+/** A model step, as passed to `returns`. `before` and `after` have the same form as the states that the model's functions receive. */
 export interface StepSeen<State> {
   readonly before: State
   readonly after: State
-  /** The arguments of the action: that of `each`, if it has one, and that of `over`. */
+  /** The action's arguments: the `each` value, if any, then the `over` value. */
   readonly args: readonly Json[]
 }
 
-/** What an action of the model is on the real thing: a function that does it, with the action's arguments. */
+/** Performs a model action on the implementation. Receives the action's arguments. */
 export type StepCall<System> = (system: System, ...args: readonly never[]) => unknown
 
-/** An action with more to say than what it does. */
+/** The long form of a `StepCall`, with an expected result or custom arguments. */
 export interface CallSpec<System, State> {
   readonly do: StepCall<System>
-  /** What the model says that the function returns, or what its promise comes to; not compared, where this is left out. */
+  /** Computes the expected (awaited) return value of `do`. If omitted, the return value is not compared. */
   readonly returns?: (step: StepSeen<State>) => unknown
   /**
-   * The arguments for the function: by default those of the action. Steps that call the same function with the same arguments are
-   * alternatives: the implementation may choose among them.
+   * Maps the action's arguments to those of `do`. Defaults to the identity. Steps that call the same function with the same arguments are
+   * alternatives, and the implementation may behave like any of them.
    */
   readonly with?: (...args: readonly never[]) => readonly Json[]
 }
 
-/** An action that is another outcome of the call that the action `of` makes. */
+/** Declares an action as an alternative outcome of the call made by the action named in `of`. */
 export interface OutcomeSpec<State> {
   readonly of: string
   readonly returns?: (step: StepSeen<State>) => unknown
@@ -43,22 +43,28 @@ export interface OutcomeSpec<State> {
 }
 
 export interface ImplementationSpec<System, State> {
-  /** What it is called in reports. */
+  /** The name used in reports. */
   readonly name: string
   readonly model: Model
-  /** Makes a new one for each walk, in the model's initial state. */
+  /** Creates a fresh system in the model's initial state. Called for each walk. */
   readonly start: (constants: Readonly<Record<string, number | boolean | string>>) => System | Promise<System>
-  /** For each action of the model; `null` where nothing is to be done. */
+  /** Maps every model action to a call, or to `null` if it requires none. */
   readonly actions: Readonly<Record<string, StepCall<System> | CallSpec<System, State> | OutcomeSpec<State> | null>>
-  /** What can be seen of the real thing after each step, and what the model's state says that it is. */
+  /** Projects the system and the model state to values that must be equal after each step. */
   readonly see?: { readonly real: (system: System) => unknown; readonly model: (state: State) => unknown }
-  /** Whether an error says that the step was refused, with no effect, such as a serialization failure: then the walk is prevented. */
+  /**
+   * Returns true if an error means that the step was rejected without effect, such as a serialization failure. The walk then counts as
+   * prevented.
+   */
   readonly isRefusal?: (error: unknown) => boolean
-  /** Ends the real thing after a walk. */
+  /** Releases the system after a walk. */
   readonly stop?: (system: System) => void | Promise<void>
 }
 
 /**
+ * Creates a target for fuzzing or replay from an in-process implementation of a model.
+ *
+ * @throws UserError `bad-option` if the specification is inconsistent
  * @example
  * export default implementation<Lock, LockState>({
  *   name: 'my lock',
@@ -67,8 +73,6 @@ export interface ImplementationSpec<System, State> {
  *   actions: { acquire: (lock, client: number) => lock.acquire(client), release: (lock, client: number) => lock.release(client) },
  *   see: { real: (lock) => lock.holder, model: (s) => s.holder },
  * })
- *
- * @throws UserError `bad-option` for actions that do not fit together
  */
 export function implementation<System, State>(spec: ImplementationSpec<System, State>): Target {
   requireOptions('implementation', spec, { name: true, model: true, start: true, actions: true, see: true, isRefusal: true, stop: true })
@@ -98,7 +102,9 @@ export function implementation<System, State>(spec: ImplementationSpec<System, S
   }
 }
 
-/** Recognizes targets across copies of this package: what `implementation` returns, and those that are written by hand. */
+/**
+ * Tests structurally whether a value is a `Target`, so that handwritten targets and those from another copy of this package are accepted.
+ */
 export function isTarget(value: unknown): value is Target {
   const { name, models, plan, open } = (value ?? {}) as Partial<Target>
   return typeof name === 'string' && Array.isArray(models) && typeof plan === 'function' && typeof open === 'function'
@@ -106,7 +112,7 @@ export function isTarget(value: unknown): value is Target {
 
 type Erased = ImplementationSpec<unknown, unknown>
 
-/** An action, with the call that it is an outcome of. */
+/** A normalized entry of `actions`. `call` is the name of the action whose function is called. */
 interface Resolved {
   readonly call: string
   readonly do: StepCall<unknown> | null
@@ -135,7 +141,7 @@ function resolved({ name, actions }: Erased, action: string, given: unknown): Re
   return { call: of, do: null, returns, with: args }
 }
 
-/** One that is left out may be undefined, but one that somebody has written is not. */
+/** Throws unless every value is a function. Only the options in `optional` may be undefined. */
 function requireFunctions(where: string, given: Readonly<Record<string, unknown>>): void {
   const wrong = Object.entries(given).find(
     ([name, value]) => typeof value !== 'function' && !(optional.includes(name) && value === undefined),
@@ -165,7 +171,8 @@ function planOf(spec: Erased, actions: ReadonlyMap<string, Resolved>, replayed: 
         )
       const step = { before: viewAt(sim, states[i]), after: viewAt(sim, states[i + 1]), args }
       const value = expected(spec, one, step)
-      // What comes of it without the bugs, where the steps before came out so as well, and where they did as in the trace.
+      // Compute what a correct implementation could return, both after running the whole prefix without the bugs and from the trace's
+      // current state.
       const [alone, fromHere] = correct[i] ?? []
       const refusals = [
         ...(alone === undefined ? [] : [{ ...step, before: viewAt(sim, correct[i - 1]?.[0] ?? states[0]), after: viewAt(sim, alone) }]),
@@ -183,12 +190,16 @@ function planOf(spec: Erased, actions: ReadonlyMap<string, Resolved>, replayed: 
       }
     }),
     history: () => [],
-    // A witness shows what the model lets happen, and no violation.
+    // A witness trace has no violation to confirm.
     judge: trace.kind === 'sometimes' ? null : () => judgementOf(trace, differs),
   }
 }
 
-/** Of a run in which every step came out as in the trace. @param differs whether any does so only with the bugs */
+/**
+ * Decides whether a run that matched the trace at every step demonstrates the violation.
+ *
+ * @param differs Whether any step's expected outcome differs from that of the model without bugs.
+ */
 function judgementOf({ loop, bugs, property, message }: TraceDocument, differs: boolean): HistoryFinding {
   const open = (text: string): HistoryFinding => ({ violated: false, isOpen: true, text: `every step matched the model, but ${text}` })
   if (loop !== undefined) return open('nobody can see whether it goes on so for ever')
@@ -196,7 +207,10 @@ function judgementOf({ loop, bugs, property, message }: TraceDocument, differs: 
   return { violated: true, text: `${property}: ${message}` }
 }
 
-/** What the model says of a step that it does not have may not be defined. */
+/**
+ * Returns the expected value as a list, which is empty if the user's functions throw. They need not be defined for steps that the model
+ * never takes.
+ */
 function expectedOrNone(spec: Erased, one: Resolved, step: StepSeen<unknown>): Json[] {
   try {
     return [expected(spec, one, step)]
@@ -209,6 +223,7 @@ function viewAt(sim: Simulation, state: State | undefined): unknown {
   return sim.view(state ?? [])
 }
 
+/** Computes the expected result of a step from the user's `returns` and `see.model` functions. */
 function expected({ name, see }: Erased, { call, returns }: Resolved, step: StepSeen<unknown>): Json {
   return {
     ...(returns !== null && { returned: answerOf(`${name}: returns of ${call}`, () => returns(step)) }),
@@ -216,7 +231,11 @@ function expected({ name, see }: Erased, { call, returns }: Resolved, step: Step
   }
 }
 
-/** @throws UserError with the place, where the user's function ends with an error */
+/**
+ * Calls a user's function and converts its result to JSON.
+ *
+ * @throws UserError naming `where` if the function throws
+ */
 function answerOf(where: string, ask: () => unknown): Json {
   try {
     return plainOf(ask(), where)

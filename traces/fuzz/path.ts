@@ -1,9 +1,9 @@
-/** Paths of a model that violate nothing in particular: how they are drawn, and how they get shorter. */
+/** Building and shrinking paths through a model. */
 import type { Json, Simulation, State, Transition } from '../../checker/index.ts'
 import { canonicalKey } from '../../core/json.ts'
 
 export interface StatePath {
-  /** The initial state and the state after each step: one more than there are steps. */
+  /** The initial state, followed by the state after each step. */
   readonly states: readonly State[]
   readonly transitions: readonly Transition[]
 }
@@ -15,7 +15,7 @@ export function initialPaths(sim: Simulation): readonly StatePath[] {
     .map((state) => ({ states: [state], transitions: [] }))
 }
 
-/** The ways on, within the boundary. */
+/** Returns all one-step extensions of a path that stay within the boundary. */
 export function continuations(sim: Simulation, path: StatePath): readonly StatePath[] {
   return sim
     .transitions(endOf(path))
@@ -27,12 +27,12 @@ export function beginning(path: StatePath, steps: number): StatePath {
   return { states: path.states.slice(0, steps + 1), transitions: path.transitions.slice(0, steps) }
 }
 
-/** Takes those of the steps that are possible when their turn comes. */
+/** Extends a path with `steps`, skipping any that are disabled or leave the boundary. */
 function along(sim: Simulation, path: StatePath, steps: readonly Transition[]): StatePath {
   return follow(sim, path, steps, () => null)
 }
 
-/** The same with a similar step in the place of one that is not possible: of the same action, by the same process, with other arguments. */
+/** Like `applySteps`, but replaces an impossible step with another of the same action and process if there is one. */
 export function alongSimilar(sim: Simulation, path: StatePath, steps: readonly Transition[]): StatePath {
   return follow(sim, path, steps, (before, { action, process }) => {
     const similar = continuations(sim, before).find(({ transitions }) => {
@@ -56,16 +56,16 @@ function follow(
   }, path)
 }
 
-/** Tells paths apart. */
+/** Returns a key that identifies a path by its initial state and steps. */
 export function pathKey({ states, transitions }: StatePath): string {
   return canonicalKey([states[0] as readonly Json[], transitions.map(({ action, args }) => [action, args])])
 }
 
 /**
- * Shorter paths, the shortest first: without runs of steps, from all of them to single ones, where those that are then impossible are left
- * out as well, or similar ones take their places; then with one step in the place of two.
+ * Yields distinct shorter paths, roughly shortest first. It first removes ranges of steps, halving the range size down to 1; later steps
+ * that become impossible are dropped or replaced with similar ones. It then replaces two consecutive steps with one.
  *
- * @param isThorough last with two steps in the place of four and of three, which are many
+ * @param isThorough Also replace three or four steps with two, which yields many candidates.
  */
 export function* shorter(sim: Simulation, path: StatePath, isThorough: boolean): Generator<StatePath, void, undefined> {
   const { transitions } = path

@@ -1,4 +1,4 @@
-/** What many walks on an implementation came to, as text. */
+/** Formats the result of `fuzz` for a terminal. */
 import { requireOptions } from '../../core/history-options.ts'
 import { counted } from '../../core/text/quantities.ts'
 import { printed, type StyledText, span, visible, wrap } from '../../core/text/text.ts'
@@ -6,13 +6,14 @@ import { showRun } from '../replay/show-run.ts'
 import type { FuzzResult } from './fuzz.ts'
 
 export interface FuzzTextOptions {
-  /** 80 columns by default. */
+  /** The maximum width in columns. Defaults to 80. */
   readonly width?: number
   readonly colours?: boolean
 }
 
 const marks = { conforms: ['✓', 'green'], diverged: ['≠', 'yellow'], inconclusive: ['?', 'yellow'] } as const
 
+/** Returns a summary of a fuzzing result, preceded by the diverging run if there is one. */
 export function showFuzz(result: FuzzResult, options: FuzzTextOptions = {}): string {
   requireOptions('showFuzz', options, { width: true, colours: true })
   const { width = 80, colours = false } = options

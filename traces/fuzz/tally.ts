@@ -1,16 +1,16 @@
-/** What many walks came to. */
+/** Aggregates statistics over fuzzing walks. */
 import type { Program } from '../../checker/index.ts'
 import type { TakenWalk } from './take-walk.ts'
 
 export interface Counted {
   readonly runs: RunCounts
-  /** Steps of the model that were taken. */
+  /** The total number of model steps executed. */
   readonly steps: number
-  /** How often the implementation took another branch that the model allows as well. */
+  /** The number of times the implementation took another branch that the model allows. */
   readonly branches: number
-  /** By action of the model, how many of these steps were of it. */
+  /** The number of executed steps per action. */
   readonly actions: Readonly<Record<string, number>>
-  /** How walks were prevented, and why others could not be compared to their ends: each with how often. */
+  /** The number of prevented walks per reason. `notComparable` has the same form. */
   readonly prevented: Readonly<Record<string, number>>
   readonly notComparable: Readonly<Record<string, number>>
 }
@@ -18,9 +18,9 @@ export interface Counted {
 export interface RunCounts {
   readonly taken: number
   readonly conforming: number
-  /** Ended by a refusal of the system's own. */
+  /** Walks that ended because the system rejected or blocked a step. */
   readonly prevented: number
-  /** Ended where the rest could not be held against the model. */
+  /** Walks that ended because the rest could not be compared with the model. */
   readonly notComparable: number
   readonly diverged: number
 }
@@ -60,7 +60,7 @@ export class Tally {
   }
 }
 
-/** What a system said when it refused, without what it was about. */
+/** Classifies why a walk was prevented. Uses the error code instead of the message so that similar refusals are counted together. */
 function refusalOf({ steps }: TakenWalk): string {
   const last = steps.at(-1)
   const refused = last?.isAllowed ? last.completed.find(({ outcome }) => outcome.kind === 'error')?.outcome : last?.outcome

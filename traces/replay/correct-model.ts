@@ -1,14 +1,17 @@
 /**
- * What the steps of a trace come to in its model without the bugs: what a system does that does not make the mistake. A step is taken both
- * where the trace is, and where the correct model alone has come to by the steps before; what is sent there may differ from the trace, and
- * so a message is known by whom it is from, and by its kind.
+ * Runs a trace's steps in the model with its bugs disabled, to predict how a correct system responds. Each step is applied twice: to the
+ * trace's own state, and to the state that the correct model has reached independently. Message contents may differ in the latter, so
+ * messages are matched by receiver, sender and kind.
  */
 import { type Json, type Model, program, type Simulation, type State, simulation, type TraceStep } from '../../checker/index.ts'
 import { sameJson } from '../../core/json.ts'
 import { propertiesOf } from '../document/format.ts'
 import type { Replay } from '../document/replay.ts'
 
-/** After each step, the states that a correct system may be in. The state of the model must not depend on its bugs. */
+/**
+ * Returns the states that a correct system may be in after each step: the independently reached state, then the successor of the trace's
+ * state if the step is enabled there. The model's slots must not depend on its bugs.
+ */
 export function correctStates(model: Model, { trace, states }: Replay): readonly (readonly State[])[] {
   const { constants, steps } = trace
   const correct = simulation(program(model, { constants, bugs: [], properties: propertiesOf(trace) }))
@@ -31,7 +34,7 @@ function takeSimilar(correct: Simulation, before: State, { action, args }: Trace
   return similar?.after ?? null
 }
 
-/** To whom a message is, from whom and of which kind. */
+/** Returns a delivery's receiver, sender and message kind. */
 function sender([to = null, envelope]: readonly Json[]): Json {
   const { from = null, message } = (envelope ?? {}) as { from?: Json; message?: { kind?: Json } }
   return [to, from, message?.kind ?? null]

@@ -1,4 +1,4 @@
-/** A small model of a lock with a lease, a right implementation of it, and wrong ones. */
+/** Test fixture: a small model of a leased lock, and an implementation with optional bugs. */
 import { cell, cells, defineModel, ids, type Model } from '../../../checker/index.ts'
 import type { Target } from '../../replay/target.ts'
 import { implementation } from '../implementation.ts'
@@ -9,7 +9,7 @@ export interface LeaseState {
   readonly served: readonly number[]
 }
 
-/** Two clients, who may hold it for two ticks. */
+/** By default there are two clients and a lease lasts two ticks. */
 export const leases: Model = defineModel({
   name: 'leases',
   about: 'Clients take a lock for some time, and give it back',
@@ -44,7 +44,7 @@ export const leases: Model = defineModel({
   properties: () => ({}),
 })
 
-/** What is wrong with an implementation of it. */
+/** A bug to inject into `Lease`. */
 export type PlantedBug = 'none' | 'takes-what-is-held' | 'never-expires' | 'release-keeps-the-clock' | 'third-time-unlucky'
 
 export class Lease {

@@ -1,4 +1,4 @@
-/** Walks of models on the targets of the replayer, for tests of what holds on all of them. */
+/** Sample walks for the built-in replay targets, used by tests that apply to every target. */
 import fc from 'fast-check'
 import { type Model, program, type Simulation, simulation } from '../../../checker/index.ts'
 import {
@@ -24,10 +24,10 @@ import type { StatePath } from '../path.ts'
 export interface Walks {
   readonly title: string
   readonly target: Target
-  /** What to install; null where it is there. */
+  /** Installation instructions, or null if the target is available. */
   readonly missing: string | null
   readonly sim: Simulation
-  /** Different ones, that begin in one state. */
+  /** Random paths with the same initial state. */
   readonly paths: readonly StatePath[]
 }
 
@@ -36,7 +36,7 @@ type Constants = Readonly<Record<string, number | boolean | string>>
 const lostUpdate = { control: 'mvcc-read-committed', workload: 'lost-update' }
 const locks = { isHeld: true, prompt: true }
 
-/** By the name of the target, models and constants, and how many steps a walk has at most. */
+/** Target name, model, constants and maximum walk length. */
 const all: readonly (readonly [name: string, model: Model, constants: Constants, steps: number])[] = [
   ['liferaft', raft, { maxLog: 0, crashes: 0 }, 15],
   ['coaty-raft', raft, { maxLog: 0, maxTerm: 1 }, 15],
@@ -68,14 +68,14 @@ export const walksOnAll: readonly Walks[] = all.map(([name, model, constants, st
   return { title, target, missing, sim, paths: paths.slice(0, target.isInProcess ? 3 : 2) }
 })
 
-/** Those of a target that needs no server. */
+/** Returns the first set of walks for the named target. */
 export function walksOn(name: string): Walks {
   const found = walksOnAll.find(({ target }) => target.name === name)
   if (found === undefined) throw new Error(`there are no walks on ${name}`)
   return found
 }
 
-/** The target with other adapters in the place of its own. */
+/** Returns a target whose adapters are wrapped by `change`. */
 export function withAdapter(target: Target, change: (adapter: Adapter) => Adapter): Target {
   return {
     ...target,
@@ -86,7 +86,7 @@ export function withAdapter(target: Target, change: (adapter: Adapter) => Adapte
   }
 }
 
-/** The adapter with some of its functions replaced. */
+/** Returns a proxy of the adapter with some members overridden. */
 export function changed(adapter: Adapter, changes: { readonly [name in keyof Adapter]?: Adapter[name] | undefined }): Adapter {
   return new Proxy(adapter, {
     get: (of, name) => {

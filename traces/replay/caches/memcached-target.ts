@@ -1,4 +1,4 @@
-/** memcached before a database, for traces of caches that readers fill. */
+/** The `memcached` target, which replays traces of the `cache-aside` model. */
 import { openInWorkplace, refuseToKeep, required, requirePrivate, type Target } from '../target.ts'
 import { cachePlan } from './cache-plan.ts'
 import { memcachedProgram, memcachedRemedy, startMemcached } from './memcached.ts'

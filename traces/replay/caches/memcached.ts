@@ -1,4 +1,4 @@
-/** A private memcached, and a connection that speaks its meta commands. */
+/** Starts a private memcached server and provides a minimal client for its meta protocol. */
 import { connect, type Socket } from 'node:net'
 import { findProgram, unprivileged } from '../../../io/programs.ts'
 import type { DatabaseServer, ServerSandbox } from '../servers/server-sandbox.ts'
@@ -9,7 +9,7 @@ export function memcachedProgram(): string | null {
   return findProgram('memcached')
 }
 
-/** @throws ServerError */
+/** @throws ServerError if the server does not start */
 export async function startMemcached(place: ServerSandbox, program: string): Promise<DatabaseServer> {
   const port = await place.freePort()
   const server = await place.start({
@@ -26,14 +26,14 @@ export async function startMemcached(place: ServerSandbox, program: string): Pro
   return { port, server }
 }
 
-/** `HD`, `EN`, `NF`, ..., with the flags after it, such as `W` or `c12`, and the value, if there is one. */
+/** A meta protocol reply: a status code such as `HD`, `EN` or `NF`, flags such as `W` or `c12`, and an optional value. */
 export interface MetaReply {
   readonly code: string
   readonly flags: readonly string[]
   readonly value: string | null
 }
 
-/** One command at a time. */
+/** A connection that supports one outstanding command at a time. */
 export class MemcachedConnection {
   readonly #socket: Socket
   #received = ''
@@ -48,7 +48,7 @@ export class MemcachedConnection {
     socket.on('close', () => this.#waiting?.reject(new Error('memcached: the connection is lost')))
   }
 
-  /** @throws Error where nobody answers */
+  /** @throws Error if the connection fails */
   static open(port: number): Promise<MemcachedConnection> {
     return new Promise((resolve, reject) => {
       const socket = connect(port, '127.0.0.1', () => resolve(new MemcachedConnection(socket)))
@@ -56,7 +56,7 @@ export class MemcachedConnection {
     })
   }
 
-  /** @throws Error where the connection is lost, or the server does not understand the command */
+  /** @throws Error if the connection is lost or the server returns a protocol error */
   async command(line: string, value?: string): Promise<MetaReply> {
     const reply = await new Promise<MetaReply>((resolve, reject) => {
       this.#waiting = { resolve, reject }
