@@ -1,4 +1,4 @@
-/** A target for run after run: its adapter goes back to the initial state between them where it can, and else it is opened anew. */
+/** Reuses an open target across runs. The adapter is reset between runs if possible, and reopened otherwise. */
 import { isUserError, type Json, UserError } from '../../checker/index.ts'
 import { thrownText } from '../../core/errors.ts'
 import { requireOptions } from '../../core/history-options.ts'
@@ -10,19 +10,20 @@ import type { Scenario } from './scenario.ts'
 import { type OpenTarget, type Target, type TargetOptions, targetOptionNames } from './target.ts'
 
 interface Opened extends OpenTarget {
-  /** What it was opened for: constants, the number of nodes, and the state in which the runs begin. */
+  /** A key for the constants, bugs, node count and initial state. The target is reused only for runs with the same key. */
   readonly opening: string
   isSetUp: boolean
 }
 
 export interface ReadyAdapter {
   readonly adapter: Adapter
-  /** Sets it up, where it is not. */
+  /** Sets the adapter up. Does nothing if it was reset instead of reopened. */
   readonly begin: () => Promise<void>
 }
 
+/** Opens a target on demand and keeps it open until `close`. */
 export class ReadyTarget {
-  /** What it is called in errors. */
+  /** The target's name in error messages. */
   readonly called: string
   readonly #target: Target
   readonly #options: TargetOptions
@@ -37,7 +38,7 @@ export class ReadyTarget {
     this.called = called
   }
 
-  /** How often it had to be opened. */
+  /** The number of times the target has been opened. */
   get openings(): number {
     return this.#openings
   }
@@ -47,14 +48,15 @@ export class ReadyTarget {
     return [...this.#warnings]
   }
 
-  /** Where what was made stays, if it is kept; empty while nothing is open. */
+  /** A description of where the run's data is stored, or '' if the target is not open. */
   get where(): string {
     return this.#redact(this.#open?.where ?? '')
   }
 
   /**
-   * The adapter, with nothing of the run before.
-   * @throws UserError where the target cannot be opened, and what the adapter throws as it goes back
+   * Returns an adapter with no state left from the previous run. Call its `begin` before the first step.
+   *
+   * @throws UserError if the target cannot be opened. Exceptions from the adapter's `reset` propagate.
    */
   async ready(scenario: Scenario, replayed: Replay): Promise<ReadyAdapter> {
     const { trace, states } = replayed
@@ -86,7 +88,11 @@ export class ReadyTarget {
     return redactText(text, [this.#options.url ?? ''])
   }
 
-  /** @throws UserError where what was made cannot be removed, because the system is gone */
+  /**
+   * Tears down the adapter and closes the target.
+   *
+   * @throws UserError if the run's data cannot be removed, for example because the server is unreachable
+   */
   async close(): Promise<void> {
     const open = this.#open
     this.#open = null

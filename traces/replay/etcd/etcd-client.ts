@@ -1,10 +1,10 @@
-/** Requests to one etcd server over its JSON gateway: one request a call, and nothing is tried again. */
+/** A minimal client for the JSON gateway of one etcd server. Requests are not retried, except after an authentication token expires. */
 import { ResponseTimeoutError, targetTimeoutMs } from '../servers/timeout.ts'
 
-/** An error that the server has returned. */
+/** An error response from the server. */
 export class EtcdError extends Error {
   override readonly name = 'EtcdError'
-  /** The number of the gRPC status. */
+  /** The gRPC status code, or the HTTP status if the response has none. */
   readonly code: number
 
   constructor(message: string, code: number) {
@@ -15,15 +15,15 @@ export class EtcdError extends Error {
 
 export interface EtcdEntry {
   readonly value: string
-  /** The revision of the whole store at which the key was created: no other creation has the same. */
+  /** The store revision at which the key was created. */
   readonly createRevision: number
 }
 
 export interface Status {
   readonly member: string
-  /** The leader that the member knows of; null if there is none. */
+  /** The ID of the member's current leader, or null if it has none. */
   readonly leader: string | null
-  /** The index of the last entry of the log that the member has applied. */
+  /** The member's Raft applied index. */
   readonly applied: number
   readonly version: string
 }
@@ -41,7 +41,7 @@ export class EtcdClient {
   readonly #login: EtcdLogin | null
   #token: string | null = null
 
-  /** @param url without credentials, such as `http://127.0.0.1:2379` */
+  /** @param url The server's URL without credentials, such as `http://127.0.0.1:2379`. */
   constructor(url: string, login: EtcdLogin | null = null) {
     this.url = url.replace(/\/+$/, '')
     this.#login = login
@@ -70,7 +70,7 @@ export class EtcdClient {
     }
   }
 
-  /** Hands the leadership of this member over. */
+  /** Transfers leadership from this server to the member with the given ID. */
   async transferLeadership(member: string): Promise<void> {
     await this.#call('maintenance/transfer-leadership', { targetID: member })
   }
@@ -79,7 +79,7 @@ export class EtcdClient {
     await this.#call('kv/put', { key: base64(key), value: base64(value) }, signal)
   }
 
-  /** A serializable read is answered by the member itself, from what it has applied. */
+  /** Reads a key. A serializable read is served from the member's local state and may be stale. */
   async get(key: string, options: { readonly serializable?: boolean; readonly signal?: AbortSignal } = {}): Promise<EtcdEntry | null> {
     const { serializable = false, signal } = options
     const { kvs = [] } = await this.#call<RawRange>('kv/range', { key: base64(key), serializable }, signal)
@@ -87,13 +87,16 @@ export class EtcdClient {
     return found === undefined ? null : { value: text(found.value ?? ''), createRevision: Number(found.create_revision) }
   }
 
-  /** Of what the member has applied. */
+  /** Returns the store revision that this member has applied. */
   async revision(): Promise<number> {
     const { header } = await this.#call<RawRange>('kv/range', { key: base64('\0'), serializable: true })
     return Number(header.revision)
   }
 
-  /** Puts a key if another one was created at this revision; 0 if it must not be there. Returns the revision of the put; null if it was not so. */
+  /**
+   * Performs `put` if the compared key has the given create revision (0 means it must not exist). Returns the revision of the put, or null
+   * if the comparison failed.
+   */
   async putIf(
     compared: { readonly key: string; readonly createRevision: number },
     put: { readonly key: string; readonly value: string; readonly lease?: string },
@@ -105,23 +108,22 @@ export class EtcdClient {
     return succeeded ? Number(header.revision) : null
   }
 
-  /** Removes all keys that begin so. */
   async removePrefix(prefix: string): Promise<void> {
     const end = `${prefix.slice(0, -1)}${String.fromCharCode(prefix.charCodeAt(prefix.length - 1) + 1)}`
     await this.#call('kv/deleterange', { key: base64(prefix), range_end: base64(end) })
   }
 
-  /** @returns the lease */
+  /** Grants a lease with the given TTL and returns its ID. */
   async grantLease(seconds: number): Promise<string> {
     return (await this.#call<{ readonly ID: string }>('lease/grant', { TTL: String(seconds) })).ID
   }
 
-  /** What expiry does, at a moment of our choice: the keys that are bound to it are removed. */
+  /** Revokes a lease, which deletes its keys just as expiry would. */
   async revokeLease(lease: string): Promise<void> {
     await this.#call('lease/revoke', { ID: lease })
   }
 
-  /** Those that are there. */
+  /** Returns the IDs of all active leases. */
   async leases(): Promise<readonly string[]> {
     const { leases = [] } = await this.#call<{ readonly leases?: readonly { readonly ID: string }[] }>('lease/leases', {})
     return leases.map(({ ID }) => ID)
@@ -150,7 +152,7 @@ export class EtcdClient {
       throw signal === undefined && error.name === 'TimeoutError' ? new ResponseTimeoutError(targetTimeoutMs) : error
     })
     const answer = (await response.json()) as T & { readonly error?: string; readonly message?: string; readonly code?: number }
-    // Only the status tells in every version: an error has a `message`, and an `error` as well before 3.5.16.
+    // Detect errors by HTTP status, since the body varies: it has `message`, and before 3.5.16 also `error`.
     if (!response.ok) throw new EtcdError(answer.message ?? answer.error ?? response.statusText, answer.code ?? response.status)
     return answer
   }

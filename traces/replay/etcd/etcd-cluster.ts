@@ -1,4 +1,4 @@
-/** A private cluster of etcd servers, with a link of our own between any two of them. */
+/** A private etcd cluster with a controllable proxy on every link between members. */
 
 import { findProgram } from '../../../io/programs.ts'
 import { LinkProxies } from '../servers/mesh.ts'
@@ -34,7 +34,11 @@ export class EtcdCluster {
     this.version = statuses[0]?.version ?? ''
   }
 
-  /** @throws ServerError */
+  /**
+   * Starts `count` members and waits until each has a leader.
+   *
+   * @throws ServerError if a member does not start
+   */
   static async start(place: ServerSandbox, program: string, count: number): Promise<EtcdCluster> {
     const all = Array.from({ length: count }, (_, i) => i)
     const ports = async (): Promise<readonly number[]> => Promise.all(all.map(() => place.freePort()))
@@ -42,7 +46,7 @@ export class EtcdCluster {
     const mesh = await LinkProxies.between(peerPorts.map((port) => [port]))
     const fronts = all.map((i) => new SocksProxy((port) => mesh.port(i, peerPorts.indexOf(port))))
     const frontPorts = await Promise.all(fronts.map((front) => front.listen()))
-    // Go asks no proxy for loopback addresses; this one, of the same machine, it does.
+    // Go bypasses proxies for loopback addresses. 0.0.0.0 also reaches this machine, but is proxied.
     const peer = (i: number): string => `http://0.0.0.0:${peerPorts[i]}`
     const clients = clientPorts.map((port) => new EtcdClient(`http://127.0.0.1:${port}`))
     const servers = await Promise.all(
@@ -58,7 +62,7 @@ export class EtcdCluster {
           'initial-cluster': all.map((j) => `n${j}=${peer(j)}`).join(','),
           'initial-cluster-token': place.folder,
           'heartbeat-interval': '100',
-          // On a busy machine, leaders are late.
+          // A long timeout avoids spurious elections on a busy machine.
           'election-timeout': '4000',
           logger: 'zap',
           'log-level': 'error',
@@ -77,7 +81,7 @@ export class EtcdCluster {
     return new EtcdCluster({ clients, servers, mesh }, fronts, statuses)
   }
 
-  /** Every link passes, the first server leads, and all have applied the same. */
+  /** Heals all links, resumes all servers, makes server 0 the leader and waits until all have caught up. */
   async ready(): Promise<void> {
     this.mesh.mend()
     for (const server of this.servers) server.resume()
@@ -86,8 +90,9 @@ export class EtcdCluster {
   }
 
   /**
-   * Waits until those that a server is connected to have a leader among them, and lets it hand over to that server.
-   * @throws ServerError
+   * Makes `server` the leader. Waits until the members it can reach agree on a leader among them, then transfers leadership.
+   *
+   * @throws ServerError on timeout
    */
   async elect(server: number): Promise<void> {
     const connected = [...this.clients.keys()].filter((i) => !this.mesh.isCut(server, i))
@@ -105,7 +110,7 @@ export class EtcdCluster {
     await this.#followed(server, connected)
   }
 
-  /** Waits until a server follows its leader again: it has applied what the others have, and its leader answers it. */
+  /** Waits until a server has caught up and can serve a linearizable read through its leader. */
   async rejoin(server: number): Promise<void> {
     await this.catchUp(server)
     await clusterBecomes(`the leader answers server ${server}`, async () => {
@@ -114,7 +119,7 @@ export class EtcdCluster {
     })
   }
 
-  /** Waits until a server has applied as much as any that it is connected to. */
+  /** Waits until a server has applied the latest revision of the members it can reach. */
   async catchUp(server: number): Promise<void> {
     const connected = [...this.clients.keys()].filter((i) => !this.mesh.isCut(server, i))
     const revisions = await Promise.all(connected.map((i) => this.#client(i).revision()))
@@ -127,8 +132,8 @@ export class EtcdCluster {
   }
 
   /**
-   * Until its first message to a follower is acknowledged, a new leader sends it nothing more. A follower that has applied a write that
-   * began after it had applied all before has acknowledged that.
+   * Waits until the leader is replicating to all connected followers. A new leader sends a follower nothing further until its first message
+   * is acknowledged. A follower must have sent that acknowledgement once it applies a write that was issued after it had caught up.
    */
   async #followed(leader: number, connected: readonly number[]): Promise<void> {
     const applied = async (i: number): Promise<number> => (await this.#client(i).status()).applied
@@ -151,5 +156,5 @@ export class EtcdCluster {
   }
 }
 
-/** A key of ours. */
+/** The key used for synchronization reads and writes. */
 const marker = 'counterpoint'

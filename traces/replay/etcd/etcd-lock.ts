@@ -1,6 +1,7 @@
 /**
- * A lock in etcd as its concurrency package takes it: a key that is created if it is not there, bound to a lease. The revision at which it
- * was created is the token of its holder. The resource is another key: a fenced act is a transaction that compares that revision.
+ * A lock in etcd, modelled on its concurrency package: a key that is created only if absent and is bound to a lease. The key's create
+ * revision is the fencing token. The protected resource is a second key, and a fenced write is a transaction that compares the lock's
+ * create revision.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -10,7 +11,7 @@ import { privateTimeoutMs, ResponseTimeoutError, targetTimeoutMs } from '../serv
 import { withVersion } from '../versions.ts'
 import { type EtcdClient, type EtcdEntry, EtcdError, etcdCodes } from './etcd-client.ts'
 
-/** In seconds; longer than any run: a lease ends by a step. */
+/** Longer than any run, so that leases expire only through an explicit step. */
 const leaseSeconds = 3600
 
 export class EtcdLock implements LockService {
@@ -24,7 +25,7 @@ export class EtcdLock implements LockService {
   #mayHaveKeys = false
   #version = ''
 
-  /** @param clients those of the servers that clients ask in turn */
+  /** @param clients One client per server. Actors are assigned to them round-robin. */
   constructor(clients: readonly EtcdClient[], options: LockOptions) {
     this.#clients = clients
     this.#root = options.root
@@ -94,7 +95,7 @@ export class EtcdLock implements LockService {
     if (!this.#place.isKept) await this.clear()
   }
 
-  /** A read fails while the leader changes, and is safe to retry. */
+  /** Reads a key, retrying the transient errors that occur during a leader change. */
   async #read(client: string, key: string): Promise<EtcdEntry | null> {
     // A run has several clients only in a private cluster.
     const deadline = clock.wall() + (this.#clients.length > 1 ? privateTimeoutMs : targetTimeoutMs)
@@ -113,7 +114,7 @@ export class EtcdLock implements LockService {
     await this.#at(client).revokeLease(lease)
   }
 
-  /** A lease takes its keys with it. */
+  /** Revokes the lease for a token, which deletes the lock key. */
   async #end(client: string, token: number): Promise<void> {
     const lease = this.#leases.get(token)
     this.#leases.delete(token)

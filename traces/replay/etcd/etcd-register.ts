@@ -1,4 +1,4 @@
-/** A register as a key of etcd: writes go through the leader's log; reads do so, too, or are answered by the server that is asked. */
+/** A register stored in an etcd key. Reads are either linearizable, or serializable and served locally by the contacted member. */
 import type { Json } from '../../../checker/index.ts'
 import { entryOf, RefusedError, type RegisterNodes, valueOf } from '../registers/register-nodes.ts'
 import type { LinkProxies } from '../servers/mesh.ts'
@@ -16,7 +16,7 @@ export class EtcdRegister implements RegisterNodes {
   #runs = 0
   readonly #reads: EtcdReads
 
-  /** @param key one that there is not */
+  /** @param key An unused key prefix. */
   constructor(cluster: EtcdCluster, key: string, reads: EtcdReads) {
     this.name = `${withVersion('etcd', cluster.version)}, ${reads} reads`
     this.mesh = cluster.mesh
@@ -34,7 +34,7 @@ export class EtcdRegister implements RegisterNodes {
     return this.#cluster.ready()
   }
 
-  /** Members that are cut off answer, too, from what they have. */
+  /** Returns a member's local value. This works even if the member is partitioned. */
   async applied(server: number): Promise<Json> {
     const found = await this.#client(server).get(this.#key, { serializable: true })
     return found === null ? null : valueOf(found.value)
@@ -65,10 +65,10 @@ export class EtcdRegister implements RegisterNodes {
     await this.#client(server).revision()
   }
 
-  /** A client has no connection of its own. */
+  /** Does nothing, because actors have no dedicated connections. */
   async close(): Promise<void> {}
 
-  /** Each run has a key of its own: what an earlier one has left on its way is of another. */
+  /** Each run uses a new key, so that writes still in flight from an earlier run cannot affect it. */
   get #key(): string {
     return `${this.#root}/${this.#runs}`
   }
@@ -78,7 +78,7 @@ export class EtcdRegister implements RegisterNodes {
   }
 }
 
-/** A server that has waited for too long does not refuse a request: nobody knows what will become of it. */
+/** Converts server errors to `RefusedError`. Timeouts are not converted, because the request may still take effect. */
 async function refusing<T>(answer: Promise<T>): Promise<T> {
   try {
     return await answer

@@ -13,6 +13,7 @@ import { EtcdRegister } from './etcd-register.ts'
 const readLevels = ['serializable', 'linearizable'] as const
 const lockLevels = ['unfenced', 'fenced'] as const
 
+/** The `etcd` target, which replays register traces (`raft-clients`) and lock traces (`chubby`). */
 export const etcdTarget: Target = {
   name: 'etcd',
   about: 'etcd: a private cluster, or for locks your own server',

@@ -1,6 +1,6 @@
 /**
- * What a server connects to through a SOCKS 5 proxy (RFC 1928), on the loopback interface. All members of an etcd cluster must be given
- * the same addresses of each other; through a proxy of its own for each, it is known who connects, and each pair gets a link of its own.
+ * A minimal SOCKS 5 proxy (RFC 1928) on the loopback interface. All members of an etcd cluster must use the same peer addresses, so the
+ * destination port does not identify the sender. Giving each member its own proxy allows every pair to be routed through a separate link.
  */
 import { connect, createServer, type Server, type Socket } from 'node:net'
 
@@ -8,12 +8,12 @@ export class SocksProxy {
   readonly #server: Server
   readonly #sockets = new Set<Socket>()
 
-  /** @param route the port of the loopback interface to connect to, for the one that was asked for */
+  /** @param route Maps the requested port to the loopback port to connect to. */
   constructor(route: (port: number) => number) {
     this.#server = createServer((client) => this.#greet(client, route))
   }
 
-  /** @returns its port */
+  /** Starts listening on a free port and returns it. */
   listen(): Promise<number> {
     return new Promise((resolve, reject) => {
       this.#server.once('error', reject)
@@ -29,7 +29,7 @@ export class SocksProxy {
     return new Promise((resolve) => this.#server.close(() => resolve()))
   }
 
-  /** The greeting is answered with "no authentication", and the request, of an IPv4 address, with success. */
+  /** Performs the handshake. Supports only unauthenticated CONNECT requests for IPv4 addresses. */
   #greet(client: Socket, route: (port: number) => number): void {
     this.#keep(client)
     client.setNoDelay(true)
@@ -55,7 +55,7 @@ export class SocksProxy {
   #keep(socket: Socket): void {
     this.#sockets.add(socket)
     socket.once('close', () => this.#sockets.delete(socket))
-    // Its close follows.
+    // Ignore errors; a `close` event always follows.
     socket.on('error', () => {})
   }
 }

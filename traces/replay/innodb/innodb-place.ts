@@ -1,33 +1,30 @@
-/** A database of its own on a server of MariaDB or MySQL, whose engine is InnoDB. */
+/** Creates a scratch database with InnoDB tables on a MariaDB or MySQL server. */
 import { type SqlPlace, sqlPlace } from '../sql/sql-place.ts'
 import type { SqlSessions } from '../sql/sql-sessions.ts'
 import { plainEnd } from './innodb-sessions.ts'
 
-/**
- * A setting of MariaDB by which repeatable read refuses to write over what has been committed since the snapshot was taken. It is on by
- * default from 11.6.2 on.
- */
+/** The MariaDB setting that makes repeatable read reject writes to rows committed after the snapshot. It is on by default since 11.6.2. */
 const detection = 'innodb_snapshot_isolation'
 
-/** The levels that set it. */
+/** The levels that explicitly turn `innodb_snapshot_isolation` on or off. */
 export const snapshotLevels: Readonly<Record<'ON' | 'OFF', string>> = {
   ON: `repeatable read with ${detection}`,
   OFF: `repeatable read without ${detection}`,
 }
 
-/** A statement that has waited for too long ends its transaction. A server has that from its start, or not at all. */
+/** The level at which a lock wait timeout rolls back the whole transaction. This option can only be set at server startup. */
 export const rollbackLevel = 'repeatable read with innodb_rollback_on_timeout'
 
-/** What a private server is started with for a level. */
+/** Returns the command-line options that a private server needs for a level. */
 export function startOptions(level: string): readonly string[] {
   return level === rollbackLevel ? ['--innodb-rollback-on-timeout=ON'] : []
 }
 
-/** Who answers, by its own word. */
+/** The product, version and settings reported by a server. */
 export interface InnodbServer {
   readonly product: 'MariaDB' | 'MySQL'
   readonly version: string
-  /** Whether new sessions detect writes over newer values; null where there is no such setting. */
+  /** The default value of `innodb_snapshot_isolation`, or null if the server lacks the setting. */
   readonly detects: keyof typeof snapshotLevels | null
 }
 
@@ -45,8 +42,10 @@ export async function serverAt(connect: () => Promise<SqlSessions>): Promise<Inn
 }
 
 /**
- * @param name of the server, for headings
- * @param database must not exist yet
+ * Returns a scratch database on an InnoDB server.
+ *
+ * @param name The server's display name.
+ * @param database The name of a database that does not exist yet.
  */
 export function innodbPlace(connect: () => Promise<SqlSessions>, name: string, database: string): SqlPlace {
   return sqlPlace({
@@ -63,7 +62,7 @@ export function innodbPlace(connect: () => Promise<SqlSessions>, name: string, d
           'select connection_id()',
         ].join('; '),
       end: (action, level) => `${action} ${plainEnd}; set innodb_lock_wait_timeout = default${assignDetection(level, 'default')}`,
-      // Only stored programs have cursors.
+      // Cursors exist only in stored programs, so use a plain SELECT.
       fetch: (table, key) => `select v from ${table} where k = '${key}'`,
       update: (table, key, value) =>
         `update ${table} set was = v, v = ${value} where k = '${key}'; select was from ${table} where k = '${key}'`,
@@ -88,7 +87,7 @@ function isolationOf(level: string): string {
   return level.replace(/ with(out)? .*/, '')
 }
 
-/** A further assignment for SET, if the level fixes the setting. */
+/** Returns an extra SET assignment for `innodb_snapshot_isolation`, or '' if the level does not specify it. */
 function assignDetection(level: string, value?: string): string {
   const setting = Object.entries(snapshotLevels).find(([, one]) => one === level)?.[0]
   return setting === undefined ? '' : `, ${detection} = ${value ?? setting}`

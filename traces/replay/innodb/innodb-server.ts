@@ -1,4 +1,4 @@
-/** A private server of MariaDB or MySQL. */
+/** Finds and starts a private MariaDB or MySQL server. */
 import { existsSync, realpathSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { Connection, ConnectionOptions } from 'mysql2/promise'
@@ -8,21 +8,21 @@ import { privateTimeoutMs, ResponseTimeoutError } from '../servers/timeout.ts'
 
 export interface InnodbPrograms {
   readonly server: string
-  /** Makes the first data. */
+  /** The program that initializes the data directory. */
   readonly install: string
   readonly installOptions: readonly string[]
 }
 
-/** Null where MariaDB is not installed. */
+/** Returns the MariaDB executables, or null if they are not installed. */
 export function mariadbPrograms(): InnodbPrograms | null {
   const [install, server] = [findProgram('mariadb-install-db'), findProgram('mariadbd', ['/usr/sbin'])]
   const installOptions = ['--auth-root-authentication-method=normal', '--skip-test-db']
   return install !== null && server !== null ? { server, install, installOptions } : null
 }
 
-/** Null where MySQL is not installed. */
+/** Returns the MySQL executables, or null if they are not installed. */
 export function mysqlPrograms(): InnodbPrograms | null {
-  // MariaDB has a program of this name, too, beside its own.
+  // MariaDB also ships a `mysqld`, in the same directory as `mariadbd`.
   const isMysql = (file: string): boolean => !existsSync(join(dirname(realpathSync(file)), 'mariadbd'))
   const server = findProgram('mysqld', ['/usr/sbin'], isMysql)
   return server === null ? null : mysqlAt(server)
@@ -35,7 +35,11 @@ export function mysqlAt(server: string): InnodbPrograms {
 export const mariadbRemedy = "install Debian's package mariadb-server"
 export const mysqlRemedy = "put MySQL's server, mysqld, into the PATH, such as that of conda-forge's package mysql-server"
 
-/** @throws ServerError */
+/**
+ * Initializes a data directory and starts a server on a free port.
+ *
+ * @throws ServerError if the server does not start
+ */
 export async function startInnodb(
   place: ServerSandbox,
   { server: program, install, installOptions }: InnodbPrograms,
@@ -45,7 +49,7 @@ export async function startInnodb(
   const port = await place.freePort()
   const name = `innodb-${port}`
   const folder = place.makeFolder(name, owner)
-  // The folder for what is temporary may be one that its user must not write to.
+  // The server's user may lack write access to the default temporary directory.
   const data = ['--no-defaults', `--datadir=${join(folder, 'data')}`, `--tmpdir=${folder}`]
   const init = join(folder, 'init.sql')
   writeFileSync(init, admitUs)
@@ -54,12 +58,12 @@ export async function startInnodb(
     `--socket=${join(folder, 'socket')}`,
     `--pid-file=${join(folder, 'pid')}`,
     `--init-file=${init}`,
-    // Packages set a folder that only their own installation makes.
+    // Packaged builds default to a directory that exists only after a system-wide installation.
     `--secure-file-priv=${folder}`,
   ]
   const server = await place.start({
     name,
-    // Together, as the first data take long to make, and a run may end meanwhile.
+    // Run both commands as one sandboxed process, because initialization is slow and must be killed if the run ends first.
     command: '/bin/sh',
     args: [
       '-c',
@@ -80,10 +84,12 @@ function shellWords(...words: readonly string[]): string {
   return words.map((word) => `'${word.replaceAll("'", `'\\''`)}'`).join(' ')
 }
 
-/** MySQL knows nobody who comes from an address. */
+/** MySQL has no default account for TCP connections. */
 const admitUs = 'create user if not exists root@127.0.0.1;\ngrant all on *.* to root@127.0.0.1 with grant option;\n'
 
-/** Small, and open to this machine alone. What only one of the two knows is loose: the other one starts without it. */
+/**
+ * Settings for a small, loopback-only server. Product-specific options have the `--loose` prefix so that the other product ignores them.
+ */
 const settings: readonly string[] = [
   '--bind-address=127.0.0.1',
   '--loose-mysqlx=OFF',
@@ -91,7 +97,7 @@ const settings: readonly string[] = [
   '--loose-caching-sha2-password-auto-generate-rsa-keys=OFF',
   '--skip-name-resolve',
   '--skip-log-bin',
-  // Levels say themselves whether they want it; without a word they mean what MariaDB did before 11.6.
+  // Levels that need this setting enable it per session. The rest get MariaDB's behaviour from before 11.6.
   '--loose-innodb-snapshot-isolation=OFF',
   '--max-connections=32',
   '--table-open-cache=64',
@@ -102,12 +108,16 @@ const settings: readonly string[] = [
   '--innodb-flush-log-at-trx-commit=2',
 ]
 
-/** Connects to a private server. @throws the error of the server */
+/** Connects to a private server as root. */
 export function connectTo({ port }: { readonly port: number }): Promise<Connection> {
   return connect({ host: '127.0.0.1', port, user: 'root', connectTimeout: privateTimeoutMs })
 }
 
-/** @throws the error of the server */
+/**
+ * Opens a mysql2 connection that returns rows as arrays and accepts multiple statements.
+ *
+ * @throws ResponseTimeoutError on timeout, otherwise the driver's error
+ */
 export async function connect(options: ConnectionOptions): Promise<Connection> {
   const mysql = await import('mysql2/promise')
   const connection = await mysql
@@ -115,7 +125,7 @@ export async function connect(options: ConnectionOptions): Promise<Connection> {
     .catch((error: NodeJS.ErrnoException) => {
       throw error.code === 'ETIMEDOUT' ? new ResponseTimeoutError(options.connectTimeout ?? 0) : error
     })
-  // A connection that is lost is told to whoever uses it next.
+  // A lost connection is reported by the next query instead.
   connection.on('error', () => {})
   return connection
 }

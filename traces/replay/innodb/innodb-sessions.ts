@@ -1,4 +1,4 @@
-/** Sessions of MariaDB or MySQL: what a statement waits for is what InnoDB says. */
+/** SQL sessions for MariaDB and MySQL. Blocked statements are detected through InnoDB's lock wait information. */
 import type { Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Connection } from 'mysql2/promise'
@@ -11,8 +11,10 @@ import { type SqlConnection, type SqlRows, type SqlServer, SqlSessions } from '.
 export const plainEnd = 'and no chain no release'
 
 /**
- * @param open makes a connection
- * @throws if the user may not see lock waits
+ * Creates a session manager with a separate connection for monitoring lock waits.
+ *
+ * @param open Opens a new connection.
+ * @throws Error if the user lacks the privilege to see lock waits
  */
 export async function innodbSessions(open: () => Promise<Connection>, timeoutMs: number): Promise<SqlSessions> {
   const monitor = await open()
@@ -24,7 +26,7 @@ export async function innodbSessions(open: () => Promise<Connection>, timeoutMs:
     connect: async () => connectionOf(await open()),
     waitsFor: async (thread) => {
       if (!(await isWaiting(monitor, thread))) return null
-      // A deadlock is found when a lock is asked for: what is still waiting at a second look waits for somebody.
+      // Check twice, because a request that causes a deadlock can appear to wait briefly before it is aborted.
       await sleep(2)
       return (await isWaiting(monitor, thread)) ? 'a lock' : null
     },
@@ -51,7 +53,10 @@ function connectionOf(connection: Connection): SqlConnection {
   }
 }
 
-/** Says goodbye if the connection is idle, so that the server does not log an aborted connection. `destroy` alone only half-closes the socket. */
+/**
+ * Closes gracefully if the connection is idle, so that the server does not log an aborted connection. `destroy` alone only half-closes the
+ * socket.
+ */
 async function closeConnection(connection: Connection): Promise<void> {
   await withTimeout(connection.end(), 50).catch(() => connection.destroy())
   ;(connection as unknown as { connection: { stream: Socket } }).connection.stream.destroy()
@@ -75,7 +80,7 @@ async function firstRow(monitor: Connection, statement: string): Promise<readonl
   return (rows as unknown as readonly (readonly Json[])[])[0]
 }
 
-/** Whether there is MySQL's table of those who wait for locks, where we may read it. */
+/** Returns 1 if MySQL's `data_lock_waits` table exists, is enabled and is readable. */
 const hasLockWaits = `select count(*) from information_schema.tables
   where table_schema = 'performance_schema' and table_name = 'data_lock_waits' and @@performance_schema`
 
@@ -87,10 +92,13 @@ async function isWaitingInMysql(monitor: Connection, thread: number): Promise<bo
   return isHeldUp(rows as unknown as readonly LockWait[])
 }
 
-/** One of the thread that is asked about, or of another one. */
+/** An edge of the wait-for graph. The first element is 1 if the waiting transaction belongs to the thread being checked. */
 type LockWait = readonly [isIts: 0 | 1, transaction: number, waitsFor: number]
 
-/** Whether it waits, in the end, for a transaction that waits for none. MySQL finds deadlocks only after a while. */
+/**
+ * Tests whether the queried thread transitively waits for a transaction that is not itself waiting. A pure cycle does not count: it is a
+ * deadlock that MySQL has not detected yet.
+ */
 export function isHeldUp(waits: readonly LockWait[]): boolean {
   const reached = new Set(waits.flatMap(([isIts, , waitsFor]) => (isIts === 1 ? [waitsFor] : [])))
   const next = (of: number): readonly number[] => waits.flatMap(([, transaction, waitsFor]) => (transaction === of ? [waitsFor] : []))
@@ -103,8 +111,8 @@ async function isWaitingInStatus(monitor: Connection, thread: number): Promise<b
 }
 
 /**
- * By InnoDB's own list of transactions; above it, the report of the last deadlock says the same of transactions that are gone. That of MySQL
- * lacks transactions that have only read.
+ * Tests whether the output of SHOW ENGINE INNODB STATUS lists a thread as waiting for a lock. Only the transaction list is searched,
+ * because the deadlock report above it describes finished transactions in the same terms. MySQL's list omits read-only transactions.
  */
 export function isWaitingIn(text: string, thread: number): boolean {
   const [, list = ''] = text.split('LIST OF TRANSACTIONS FOR EACH SESSION:')
@@ -112,7 +120,10 @@ export function isWaitingIn(text: string, thread: number): boolean {
   return list.split('---TRANSACTION').some((one) => one.includes('LOCK WAIT') && own.test(one))
 }
 
-/** Errors of the server are definite: it has taken back the statement, and mostly the transaction. A lost connection tells nothing. */
+/**
+ * Converts a driver error to an outcome. Server errors are definite, because the statement (and usually the transaction) was rolled back. A
+ * lost connection is indefinite.
+ */
 function failure(error: unknown): OperationResult {
   const { errno, message, fatal } = error as { errno?: number; message?: string; fatal?: boolean }
   const definite = errno !== undefined && errno > 0 && fatal !== true
@@ -125,14 +136,17 @@ function failure(error: unknown): OperationResult {
   }
 }
 
-/** A record that has changed since it was read, a key that exists, a lock that is not to be had, a deadlock. All others are of the server. */
+/**
+ * Error codes caused by concurrency control: record changed since last read, duplicate key, lock wait timeout and deadlock. Other codes are
+ * unrelated to the trace.
+ */
 const refusals: ReadonlySet<number> = new Set([1020, 1062, 1205, 1213])
 
-/** The rows of the last of several statements that returned some. */
+/** Returns the rows of the last statement that produced a result set. */
 function lastRows(result: Json): Json {
   if (!Array.isArray(result)) return []
   const isRows = (one: Json): boolean => Array.isArray(one) && one.every((row) => Array.isArray(row))
-  // A statement that returns no rows returns an object; several return a list of what each returned.
+  // mysql2 returns an object for a statement without a result set, and an array of results for multiple statements.
   const several = result.some((one) => !Array.isArray(one) || (one.length > 0 && Array.isArray(one[0])))
   if (!several) return result
   return result.findLast(isRows) ?? []

@@ -1,4 +1,4 @@
-/** MariaDB and MySQL, for traces of transactions. */
+/** The `mariadb` and `mysql` targets, which replay traces of the `transactions` model. */
 import { UserError } from '../../../checker/index.ts'
 import { privateTimeoutMs, targetTimeoutMs } from '../servers/timeout.ts'
 import { sqlLevels } from '../sql/sql-place.ts'
@@ -65,8 +65,9 @@ function openDatabase(target: 'mariadb' | 'mysql', options: TargetOptions, progr
 }
 
 /**
- * Before MySQL had a target of its own, that of MariaDB was for both, and it still is.
- * @throws UserError `bad-option` for a MariaDB that is taken for MySQL
+ * Returns the server's display name. For backward compatibility, the `mariadb` target also accepts a MySQL server.
+ *
+ * @throws UserError `bad-option` if the `mysql` target is used with a MariaDB server
  */
 export function headingOf(target: 'mariadb' | 'mysql', { product, version }: InnodbServer): string {
   const name = withVersion(product, version)
@@ -76,8 +77,9 @@ export function headingOf(target: 'mariadb' | 'mysql', { product, version }: Inn
 }
 
 /**
- * The level that transactions really have, by the settings of the server.
- * @throws UserError `bad-option` for a setting that it has not
+ * Returns the level that transactions actually run at, given the server's default for `innodb_snapshot_isolation`.
+ *
+ * @throws UserError `bad-option` if the level needs a setting that the server lacks
  */
 export function levelInForce(level: string, { product, version, detects }: InnodbServer): string {
   if (detects !== null && level === usualLevel) return snapshotLevels[detects]

@@ -12,7 +12,11 @@ const driverParameters: readonly string[] = [
 const textParameters: readonly string[] = ['socketPath', 'password1', 'password2', 'password3']
 const modeParameters: readonly string[] = ['ssl-mode', 'ssl_mode', 'sslmode', 'sslMode']
 
-/** @throws UserError `bad-option` */
+/**
+ * Parses the URL, with a warning for each parameter that has no effect.
+ *
+ * @throws UserError `bad-option` if the URL is invalid
+ */
 export function parseInnodbUrl(text: string): { readonly config: ConnectionOptions; readonly warnings: readonly string[] } {
   const url = parseTargetUrl(text, { schemes: /^(?!postgres|redis|valkey|http)/, example: 'mysql://USER:PASSWORD@HOST:3306' })
   const { user, password, host, port, path, parameters } = url

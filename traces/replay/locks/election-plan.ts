@@ -1,10 +1,10 @@
 /**
- * A trace of the model chubby-cell as a plan for a lock that a majority of servers grants, each for a while: a candidate is a client, a
- * replica a server, a promise the key that only one client can set. Two masters are two holders. What time does comes as steps: a promise
- * ends at its server, and a client ceases to count on an answer that is too old by its own clock.
+ * Translates a trace of the `chubby-cell` model into steps on a majority-based lock with leases. A candidate becomes a client, a replica
+ * becomes a server, and a promise becomes a key that only one client can set. Two masters correspond to two lock holders. Time passes
+ * through explicit steps: a lease expires on a server, or a client discards a grant that is too old by its own clock.
  *
- * The operation `ask` returns whether the server grants the lock; the delivery of its answer, and the timer by which that is too old, how
- * many grants the client counts on then.
+ * The `ask` operation returns whether the server granted the lock. Delivering a reply, or discarding one, returns the number of grants that
+ * the client then holds.
  */
 import { type Envelope, type Json, type State, UserError } from '../../../checker/index.ts'
 import type { Replay } from '../../document/replay.ts'
@@ -13,7 +13,7 @@ import type { PlannedStep, Scenario } from '../scenario.ts'
 import { historyOfElection, judgeElection } from './judge-election.ts'
 import { clientName } from './lock-plan.ts'
 
-/** The part of a replica's state that a client and a server have between them. */
+/** The fields of a model replica that correspond to client and server state. */
 interface ModelReplica {
   readonly isUp: boolean
   readonly promise: { readonly to: number | null } | null
@@ -22,7 +22,11 @@ interface ModelReplica {
 
 export const serverName = (id: number): string => `server ${id}`
 
-/** @throws UserError `bad-option` for another property than `oneMaster`, and where a candidate crashes */
+/**
+ * Builds the scenario for a `chubby-cell` trace.
+ *
+ * @throws UserError `bad-option` if the property is not `oneMaster`, or if a candidate crashes
+ */
 export function electionPlan({ trace, states, simulation: sim }: Replay): Scenario {
   if (trace.kind !== 'path' && trace.property !== 'oneMaster')
     throw new UserError(
@@ -51,7 +55,7 @@ export function electionPlan({ trace, states, simulation: sim }: Replay): Scenar
       show: (value) => (value === true ? 'granted' : 'refused'),
     }
   }
-  /** What ends because time passes. */
+  /** Returns the steps for the leases and grants that expire in model step `i`. */
   const ended = (i: number): readonly PlannedStep[] =>
     all.flatMap((id) => {
       const [before, after] = [replicaIn(states[i], id), replicaIn(states[i + 1], id)]

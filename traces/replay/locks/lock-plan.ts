@@ -1,7 +1,7 @@
 /**
- * A trace of the model chubby as a plan for a lock whose lease runs out: clients acquire it in turn and act under it on a resource. The
- * end of a session is that of the lease. A client that has looked at its lease and whose request arrives later is one that pauses in
- * between; while it is paused it sends nothing. What has to do with sessions alone has no counterpart.
+ * Translates a trace of the `chubby` model into steps on a leased lock. Clients acquire the lock and write to a resource under it. The end
+ * of a session becomes lease expiry. A delay between checking the lease and the request's arrival becomes a client pause. Steps that only
+ * maintain sessions are skipped.
  */
 import { type Json, type State, UserError } from '../../../checker/index.ts'
 import type { Replay } from '../../document/replay.ts'
@@ -9,8 +9,8 @@ import type { ExpectedFacts, OutcomePattern, PlannedStep, Scenario } from '../sc
 import { historyOfLock, judgeLock } from './judge-lock.ts'
 
 /**
- * What adapters of locks understand. `acquire` returns the number of the holder, from 1, or null; `use` is an act of the client as the
- * holder that it was last. `delete` is a release that does not ask who holds the lock, which no step of the model is.
+ * The operations of a lock adapter. `acquire` returns the holder's 1-based generation, or null if the lock is held. `use` writes to the
+ * resource with the client's latest token. `delete` releases the lock without checking ownership, and is never generated from the model.
  */
 export type LockOperation = 'acquire' | 'release' | 'delete' | 'use'
 
@@ -21,13 +21,17 @@ interface ModelLock {
 
 type Message = { readonly kind: string; readonly epoch?: number }
 
-/** Facts: the client that holds the lock, or null; and as which holder, from 1, the resource has acted last, 0 before that. */
+/** The names of two facts: the current holder (or null), and the generation that last used the resource (0 if none). */
 export const heldBy = 'lock: held by'
 export const actedFor = 'resource: has acted for holder'
 
 export const clientName = (id: number): string => `client ${id}`
 
-/** @throws UserError `bad-option` for another property than `ordered`, and for masters that fail */
+/**
+ * Builds the scenario for a `chubby` trace.
+ *
+ * @throws UserError `bad-option` if the property is not `ordered`, or if the trace contains a master failover
+ */
 export function lockPlan({ trace, states, simulation: sim }: Replay): Scenario {
   if (trace.kind !== 'path' && trace.property !== 'ordered')
     throw new UserError('bad-option', `only traces of chubby that violate ordered can be replayed; this one violates ${trace.property}`)
@@ -52,7 +56,7 @@ export function lockPlan({ trace, states, simulation: sim }: Replay): Scenario {
         return []
       }
       case 'act': {
-        // A request that arrives at once has not waited for anything.
+        // No pause is needed if the request arrives in the next step.
         if (trace.steps[i + 1]?.action === 'arrive' && trace.steps[i + 1]?.args[0] === first) return []
         paused.add(first)
         return [step({ kind: 'pause', node: clientName(first) }, `${clientName(first)}: pauses`, of)]
@@ -73,7 +77,7 @@ export function lockPlan({ trace, states, simulation: sim }: Replay): Scenario {
         return []
     }
   }
-  /** Of the steps that are of the same step of the model, the state is known after the last one. */
+  /** Attaches the expected facts to the last of the real steps for one model step. */
   const withFacts = (steps: readonly PlannedStep[], state: State | undefined): readonly PlannedStep[] =>
     steps.map((one, i) => (i + 1 < steps.length ? one : { ...one, facts: factsOf(lockIn(state), slot(state, 'resource') as number) }))
   const { holder, generation } = lockIn(states[0])

@@ -1,36 +1,36 @@
-/** What a service with locks must let us do, and what the locks of all of them share. */
+/** The interface that each lock backend implements, and helpers shared between backends. */
 import type { OperationResult } from '../adapter.ts'
 
-/** A service with locks that end with a lease, and a resource that holders act on. */
+/** A leased lock together with the resource that it protects. */
 export interface LockService {
-  /** With version and level: `etcd 3.4.23, fenced`. */
+  /** The display name with version and level, such as `etcd 3.4.23, fenced`. */
   readonly name: string
   ready(): Promise<void>
-  /** A token that is greater than all before it; null where another client holds the lock. */
+  /** Returns a fencing token greater than all earlier ones, or null if the lock is held. */
   acquire(client: string): Promise<number | null>
-  /** Whether the client held it. */
+  /** Releases the lock if the client holds it, and returns whether it did. */
   release(client: string, token: number): Promise<boolean>
-  /** A release that does not ask who holds the lock, where there can be one. */
+  /** Releases the lock without checking ownership, if the service supports that. */
   delete?(client: string): Promise<void>
-  /** Ends the lease of the client that holds the lock. */
+  /** Expires the holder's lease immediately. */
   expire(client: string, token: number): Promise<void>
-  /** Acts on the resource. Returns why the resource refuses; null where it does not. */
+  /** Writes to the resource. Returns the reason if the write is rejected, otherwise null. */
   use(client: string, token: number): Promise<string | null>
-  /** What the service says that it stores. */
+  /** Reads the stored state of the lock and the resource. */
   observe(): Promise<StoredLock>
-  /** Nobody holds the lock, and the resource has acted for nobody; connections stay. */
+  /** Resets the lock and the resource, leaving connections open. */
   clear(): Promise<void>
-  /** Ends connections and removes what was made. Safe to call more than once. */
+  /** Closes connections and removes everything that was created. Idempotent. */
   remove(): Promise<void>
 }
 
 export interface StoredLock {
   readonly holder: string | null
-  /** The token of the last act on the resource; null before the first one. */
+  /** The token of the last accepted `use`, or null if there was none. */
   readonly acted: number | null
 }
 
-/** A request that has failed in a way that is an outcome of the step. */
+/** Thrown by a `LockService` for a failure that should be reported as the step's outcome instead of aborting the run. */
 export class LockFailure extends Error {
   override readonly name = 'LockFailure'
   readonly outcome: OperationResult
@@ -45,12 +45,12 @@ export interface LockOptions {
   readonly level: string
   /** Whether the resource checks tokens. */
   readonly isFenced: boolean
-  /** What the names of its keys or nodes begin with. */
+  /** The prefix for the names of keys or nodes. */
   readonly root: string
   readonly keep?: boolean
 }
 
-/** Where a service keeps the lock and the resource, and what it is called. */
+/** Resolved `LockOptions`, including the key names of the lock and the resource. */
 export class LockPlace {
   readonly lock: string
   readonly resource: string
@@ -66,13 +66,13 @@ export class LockPlace {
     this.#level = level
   }
 
-  /** @param server with its version, once that is known: `etcd 3.4.23` */
+  /** Returns the display name for a server description such as `etcd 3.4.23`. */
   name(server: string): string {
     return `${server.trimEnd()}, ${this.#level}`
   }
 }
 
-/** Of some servers, which one a client asks: they take turns. Who is no client asks the first. */
+/** Assigns a client to a server round-robin by the number in its name. A name without a number maps to server 0. */
 export function turnOf(client: string, servers: number, first = 0): number {
   const number = Number.parseInt(client.replace(/\D/g, ''), 10)
   return Number.isNaN(number) ? 0 : (number + first) % servers

@@ -6,8 +6,10 @@ import { withVersion } from '../versions.ts'
 import { PostgresSessions } from './postgres-sessions.ts'
 
 /**
- * @param schema must not exist yet
- * @param isPrivate false for a server given with --target
+ * Returns a scratch schema on a PostgreSQL server.
+ *
+ * @param schema The name of a schema that does not exist yet.
+ * @param isPrivate False for a server given with --target.
  */
 export async function postgresPlace(open: () => Promise<Client>, schema: string, isPrivate = true): Promise<SqlPlace> {
   const connect = (): Promise<PostgresSessions> =>
@@ -15,8 +17,8 @@ export async function postgresPlace(open: () => Promise<Client>, schema: string,
   return sqlPlace({
     dialect: {
       name: withVersion('PostgreSQL', await probeServer(await connect())),
-      // Serializable transactions lock what the query plan reads: with an index scan the rows, as in the model, and not the whole table.
-      // The SELECT takes the snapshot.
+      // Serializable transactions take predicate locks on whatever the query plan reads. Disabling sequential scans makes them lock rows,
+      // as in the model, instead of the whole table. The SELECT takes the snapshot.
       begin: ({ level, lockTimeoutMs }) =>
         `begin isolation level ${level}; set local enable_seqscan = off; set local lock_timeout = ${lockTimeoutMs}; select pg_catalog.pg_backend_pid()`,
       end: (action) => action,

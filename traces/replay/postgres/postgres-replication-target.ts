@@ -1,4 +1,4 @@
-/** A PostgreSQL primary and its standbys, for traces of replication. */
+/** The `postgres-replication` target, which replays traces of the `replication` model on a primary and its standbys. */
 import { UserError } from '../../../checker/index.ts'
 import { ReplicationGroup } from '../replication/replication-group.ts'
 import { asInTheTrace, type ReplicationLevel, settingsOf } from '../replication/replication-levels.ts'

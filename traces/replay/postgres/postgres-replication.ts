@@ -1,6 +1,6 @@
 /**
- * PostgreSQL servers that replicate by streaming. A write is an INSERT in a transaction of its own; how long it waits is what
- * synchronous_commit says. Where replicas execute in a step of its own, their replay is paused between the steps.
+ * PostgreSQL streaming replication. Each write is an autocommitted INSERT, which waits for standbys according to `synchronous_commit`. If
+ * the model applies replicated writes in a separate step, WAL replay is paused between steps.
  */
 import type { Client } from 'pg'
 import type { Completed, OperationResult } from '../adapter.ts'
@@ -26,7 +26,7 @@ export class PostgresReplication implements ReplicationSystem {
   readonly #template: string
   #version = ''
 
-  /** @param template data of which each server gets a copy */
+  /** @param template The data directory that is copied for each server. */
   constructor(place: ServerSandbox, programs: PostgresPrograms, settings: ReplicationSettings, template: string) {
     this.#place = place
     this.#programs = programs
@@ -54,7 +54,7 @@ export class PostgresReplication implements ReplicationSystem {
     return server
   }
 
-  /** Whose acknowledgements a primary waits for, whoever it is. */
+  /** Returns a server's `synchronous_standby_names`, which takes effect whenever it is the primary. */
   #standbysOf(name: string): string {
     const { acks, servers } = this.#settings
     const others = Array.from({ length: servers }, (_, id) => serverName(id)).filter((other) => other !== name)
@@ -64,7 +64,7 @@ export class PostgresReplication implements ReplicationSystem {
 
 const localCommit = 'set synchronous_commit = local'
 
-/** Nothing is given up because time passes, and a standby tells soon what it has. */
+/** Disables replication timeouts, and makes standbys report progress and reconnect quickly. */
 const defaults: readonly string[] = [
   'wal_level=replica',
   'hot_standby=on',
@@ -81,7 +81,7 @@ class ReplicatedPostgres implements ReplicatedServer {
   readonly #monitor: Client
   readonly #settings: ReplicationSettings
   #sessions: PostgresSessions | null = null
-  /** By client, what it has written last. */
+  /** The ID of each client's latest write. */
   readonly #asked = new Map<string, number>()
   #isUp = true
 
@@ -121,12 +121,12 @@ class ReplicatedPostgres implements ReplicatedServer {
 
   async answer(actor: string): Promise<OperationResult> {
     const sessions = await this.#open()
-    // The backend wakes some time after the last acknowledgement that it needs, and says until then that it waits.
+    // The backend still appears to be waiting for a short time after the last required acknowledgement, so wait for it to finish.
     if (await this.#isEnough(this.#asked.get(actor) ?? 0)) return done((await sessions.expire(actor)).outcome)
     return done(await sessions.settle(actor))
   }
 
-  /** The transaction has been committed; that it may not be on a standby is a warning. */
+  /** Cancels the wait for standbys. The transaction is already committed locally, so PostgreSQL reports success with a warning. */
   async giveUp(actor: string): Promise<OperationResult> {
     const { outcome, warnings } = await (await this.#open()).cancel(actor)
     const [warning] = warnings
@@ -163,7 +163,7 @@ class ReplicatedPostgres implements ReplicatedServer {
     await this.#pause()
   }
 
-  /** A pause of the replay ends with it. */
+  /** Promotes the standby, which also resumes paused WAL replay. */
   async promote(): Promise<void> {
     await this.#monitor.query('select pg_promote(true)')
   }
@@ -187,7 +187,7 @@ class ReplicatedPostgres implements ReplicatedServer {
     this.#isUp = false
     await this.#postgres.server.kill()
     const lost = (await this.#sessions?.lost()) ?? []
-    // A commit may have been replicated, whatever the connection says in the end.
+    // A commit may have been replicated even if its connection reports an error.
     return lost.map(({ actor, outcome }) => ({ actor, outcome: outcome.kind === 'error' ? { ...outcome, definite: false } : outcome }))
   }
 
@@ -197,7 +197,7 @@ class ReplicatedPostgres implements ReplicatedServer {
     await this.#postgres.server.kill()
   }
 
-  /** The column of `pg_stat_replication` that counts. */
+  /** The column of `pg_stat_replication` that counts as an acknowledgement. */
   get #told(): string {
     return this.#settings.acksAre === 'of receipt' ? 'flush_lsn' : 'replay_lsn'
   }
@@ -230,7 +230,7 @@ class ReplicatedPostgres implements ReplicatedServer {
   async #pause(): Promise<void> {
     await this.#monitor.query('select pg_wal_replay_pause()')
     const { rows: versions } = await this.#monitor.query<{ number: number }>("select current_setting('server_version_num')::int as number")
-    // Before version 14, servers tell only that it is to be paused; they look at that before each record.
+    // Before version 14, servers report only that a pause was requested. That suffices, because they check the request before each record.
     const isPaused = (versions[0]?.number ?? 0) < 14_00_00 ? 'pg_is_wal_replay_paused()' : "pg_get_wal_replay_pause_state() = 'paused'"
     await become(`the replay of ${this.name} is paused`, async () => {
       const { rows } = await this.#monitor.query<{ paused: boolean }>(`select ${isPaused} as paused`)
@@ -238,7 +238,7 @@ class ReplicatedPostgres implements ReplicatedServer {
     })
   }
 
-  /** Bytes of the log up to there. */
+  /** Evaluates an LSN expression as a byte offset in the WAL. */
   async #position(lsn: string): Promise<number> {
     const { rows } = await this.#monitor.query<{ at: string }>(`select ${lsn} - '0/0'::pg_lsn as at`)
     return Number(rows[0]?.at)

@@ -1,4 +1,4 @@
-/** Sessions of PostgreSQL: what a statement waits for is what `pg_blocking_pids` says. */
+/** SQL sessions for PostgreSQL. Blocked statements are detected with `pg_blocking_pids`. */
 import type { Client, QueryArrayResult } from 'pg'
 import type { Json } from '../../../checker/index.ts'
 import type { OperationResult } from '../adapter.ts'
@@ -19,17 +19,17 @@ export class PostgresSessions extends SqlSessions {
     this.#server = server
   }
 
-  /** @param open makes a connection */
+  /** @param open Opens a new connection. */
   static async start(open: () => Promise<Client>, options: SessionOptions = {}): Promise<PostgresSessions> {
     const { timeoutMs = privateTimeoutMs, reportsStandbyWaits = false } = options
     return new PostgresSessions(new Backends(open, await open(), reportsStandbyWaits), timeoutMs)
   }
 
-  /** Cancels the statement of an actor that was blocked, and tells what the server has warned of since it was sent. */
+  /** Cancels an actor's blocked statement. Returns its outcome and the server's warnings since it was sent. */
   async cancel(actor: string): Promise<{ readonly outcome: OperationResult; readonly warnings: readonly string[] }> {
     const id = this.waiting(actor)
     await this.#server.cancel(id)
-    // For a moment the backend still says that it waits.
+    // The backend briefly still appears blocked, so wait for the statement to finish.
     const { outcome } = await this.expire(actor)
     return { outcome, warnings: this.#server.warnings(id) }
   }
@@ -37,7 +37,7 @@ export class PostgresSessions extends SqlSessions {
 
 class Backends implements SqlServer {
   readonly #open: () => Promise<Client>
-  /** Asks the server what the others wait for. */
+  /** A separate connection for inspecting the other backends. */
   readonly #monitor: Client
   readonly #warnings = new Map<number, string[]>()
   readonly #reportsStandbyWaits: boolean
@@ -81,14 +81,17 @@ class Backends implements SqlServer {
     await this.#monitor.query('select pg_cancel_backend($1)', [id])
   }
 
-  /** At a default level of serializable, the monitor's reads could cause serialization failures in the actors' transactions. */
+  /**
+   * Runs a query on the monitor connection at read committed. If the server's default were serializable, the monitor's reads could
+   * otherwise cause serialization failures in the actors' transactions.
+   */
   async ask(statement: string): Promise<SqlRows> {
     const text = `begin isolation level read committed; ${statement}; commit`
     const results = (await this.#monitor.query({ text, rowMode: 'array' })) as unknown as readonly QueryArrayResult<Json[]>[]
     return results.at(-2)?.rows ?? []
   }
 
-  /** What the server has warned of since the last statement was sent. */
+  /** Returns the notices that a backend has sent since its latest statement began. */
   warnings(id: number): readonly string[] {
     return this.#warnings.get(id) ?? []
   }
@@ -103,6 +106,7 @@ async function closeClient(client: Client): Promise<void> {
   await withTimeout(client.end(), 1000).catch(() => client.connection.stream.destroy())
 }
 
+/** A row of `pg_stat_activity`. `by` lists the blocking process IDs. */
 interface Waiting {
   readonly pid: number
   readonly state: string | null
@@ -112,8 +116,8 @@ interface Waiting {
 }
 
 /**
- * Whether the chain of waits ends at an idle actor. Other waits end by themselves: a deadlock, a wait for its victim, and a wait for a
- * process that is not part of the run, such as a backup.
+ * Tests whether `pid` transitively waits for an actor that is idle in a transaction. Other waits resolve without further steps: a deadlock,
+ * a wait for a deadlock victim, or a wait for an unrelated process such as a backup.
  */
 function isHeldUp(pid: number, rows: readonly Waiting[]): boolean {
   const of = (one: number): Waiting | undefined => rows.find((row) => row.pid === one)
@@ -122,7 +126,9 @@ function isHeldUp(pid: number, rows: readonly Waiting[]): boolean {
   return [...reached].some((one) => of(one)?.state === 'idle in transaction')
 }
 
-/** Errors of the server are definite: it has taken back the transaction. A lost connection tells nothing. */
+/**
+ * Converts a driver error to an outcome. Server errors are definite, because they abort the transaction. A lost connection is indefinite.
+ */
 function failure(error: unknown): OperationResult {
   const { code, message, severity } = error as { code?: string; message?: string; severity?: string }
   const definite = severity !== undefined
@@ -136,15 +142,15 @@ function failure(error: unknown): OperationResult {
 }
 
 /**
- * Unique violation, aborted transaction, serialization failure, deadlock, lock timeout. Any other error, such as a read-only server or an
- * idle-transaction timeout, says nothing about isolation.
+ * SQLSTATE codes caused by concurrency control: unique violation, aborted transaction, serialization failure, deadlock and lock timeout.
+ * Other errors, such as a read-only server, are unrelated to isolation.
  */
 const refusals = /^(?:23505|25P02|40001|40P01|55P03)$/
 
-/** The rows of a result, of several statements those of the last one, each as a list of its columns. */
+/** Converts a query result to an outcome whose value is the rows of the last statement. */
 function answered(statement: string, result: QueryArrayResult<Json[]> | readonly QueryArrayResult<Json[]>[]): OperationResult {
   const { rows, command } = lastOf(result)
-  // The commit of a transaction that an error has ended.
+  // COMMIT of an aborted transaction reports ROLLBACK instead of an error.
   if (statement === 'commit' && command === 'ROLLBACK')
     return { kind: 'error', code: '25P02', message: 'the transaction was rolled back', definite: true }
   return { kind: 'ok', value: rows }

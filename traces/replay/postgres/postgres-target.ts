@@ -1,4 +1,4 @@
-/** PostgreSQL, for traces of transactions. */
+/** The `postgres` target, which replays traces of the `transactions` model. */
 import { sqlLevels } from '../sql/sql-place.ts'
 import { SqlTransactions } from '../sql/sql-transactions.ts'
 import { openInWorkplace, required, type Target } from '../target.ts'

@@ -13,7 +13,11 @@ const driverParameters: readonly string[] = [
 /** Parameters that select a server or a login, but that node-postgres ignores. It would connect somewhere else. */
 const replacements: Readonly<Record<string, string>> = { hostaddr: 'host', service: 'host, port and dbname' }
 
-/** @throws UserError `bad-option` */
+/**
+ * Parses the URL, with a warning for each parameter that has no effect.
+ *
+ * @throws UserError `bad-option` if the URL is invalid
+ */
 export function parsePostgresUrl(text: string): { readonly config: ClientConfig; readonly warnings: readonly string[] } {
   const configFor = (connectionString: string): ClientConfig => ({ connectionString, connectionTimeoutMillis: targetTimeoutMs })
   // The two notations of node-postgres for a Unix socket.

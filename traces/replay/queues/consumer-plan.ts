@@ -1,4 +1,7 @@
-/** A trace of the model consumer-offsets as a plan for a log whose consumers acknowledge each record: before the work, after it, or with it. */
+/**
+ * Translates a trace of the `consumer-offsets` model into queue operations. Consumers acknowledge each record before, after or atomically
+ * with processing it.
+ */
 import { UserError } from '../../../checker/index.ts'
 import type { Replay } from '../../document/replay.ts'
 import type { PlannedStep, Scenario } from '../scenario.ts'
@@ -13,7 +16,11 @@ interface ModelState {
   readonly zombie: number | null
 }
 
-/** @throws UserError `bad-option` for an old consumer that has done half of something */
+/**
+ * Builds the scenario for a `consumer-offsets` trace.
+ *
+ * @throws UserError `bad-option` if the bug `zombie-not-fenced` is enabled without `commits=together`
+ */
 export function consumerPlan({ trace, states, simulation: sim }: Replay): Scenario {
   const { constants, bugs, property, model } = trace
   const isNumbered = constants['producer'] === 'idempotent' && !bugs.includes('sequence-forgotten')

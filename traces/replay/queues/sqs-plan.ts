@@ -1,4 +1,4 @@
-/** A trace of the model sqs as a plan for a queue whose messages come back if they are not acknowledged in time. */
+/** Translates a trace of the `sqs` model into operations on a queue that redelivers messages after a visibility timeout. */
 import { UserError } from '../../../checker/index.ts'
 import type { Replay } from '../../document/replay.ts'
 import type { PlannedStep, Scenario } from '../scenario.ts'
@@ -13,7 +13,11 @@ interface ModelState {
 
 const promises: Readonly<Record<string, QueuePromise>> = { once: 'once', ordered: 'ordered', atLeastOnce: 'all' }
 
-/** @throws UserError `bad-option` for a trace with a dead-letter queue */
+/**
+ * Builds the scenario for an `sqs` trace.
+ *
+ * @throws UserError `bad-option` if the trace uses a dead-letter queue
+ */
 export function sqsPlan({ trace, states, simulation: sim }: Replay): Scenario {
   const { constants, bugs, property, model } = trace
   if (constants['maxReceives'] !== 0)

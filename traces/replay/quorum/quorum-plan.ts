@@ -1,7 +1,7 @@
 /**
- * A trace of the model dynamo, with last-writer-wins, as a plan for servers under a coordinator: a client's request is an operation, and
- * whatever a server does for it is a delivery, which tells what has become of the request. One that needs more servers is blocked, by the
- * word of its coordinator.
+ * Translates a last-writer-wins trace of the `dynamo` model into steps for a quorum coordinator. A client request becomes an operation, and
+ * each server's part in it becomes a delivery. Every such step reports the request's status, which is `blocked` while the coordinator needs
+ * more replies.
  */
 import type { Json, State, TraceStep } from '../../../checker/index.ts'
 import type { DynamoClient, KeyOperation } from '../../../models/dynamo/clients.ts'
@@ -14,27 +14,31 @@ import { type Ended, historyOfQuorum, judgeQuorum } from './judge-quorum.ts'
 import { refusedStep, requireReplayable } from './replayable.ts'
 
 export type QuorumMessage =
-  /** To the coordinator of this client, what a server has. */
+  /** A server's read reply to the coordinator of the named client. */
   | { readonly answerTo: string }
-  /** To a server: what it is to store, and the client that waits for that. */
+  /** A write to a server. `waits` is the client waiting for it, if any. */
   | { readonly store: number; readonly waits: string | null }
-  /** To a server that is back: what another one has kept for it. */
+  /** A hinted handoff to the server that owns the key. */
   | { readonly hint: true }
-  /** To the coordinator itself: what a client waits for is to be stored by one more, that is back or stands in. */
+  /** Makes the coordinator add a recovered or stand-in server to the targets of the named client's write. */
   | { readonly sendLater: string; readonly server: number }
 
 export const clientName = (id: number): string => `client ${id}`
 export const serverName = (id: number): string => `server ${id}`
 export const coordinatorName = (id: number): string => `coordinator ${id}`
 
-/** What the fact is called that says what a server has: of its own, or for another one; null for nothing. */
+/** Returns the name of the fact that holds a server's own value, or the hint that it stores for `owner`. */
 export function storedName(id: number, owner: number | null): string {
   return `${serverName(id)}: ${owner === null ? 'has' : `keeps for server ${owner}`}`
 }
 
 type Deliverable = { readonly from: number; readonly message: Put }
 
-/** @throws UserError `bad-option` for a trace that cannot be taken on these servers */
+/**
+ * Builds the scenario for a `dynamo` trace.
+ *
+ * @throws UserError `bad-option` if the trace cannot be replayed
+ */
 export function quorumPlan(replayed: Replay): Scenario {
   const { trace, states } = replayed
   requireReplayable(trace)
@@ -52,7 +56,7 @@ export function quorumPlan(replayed: Replay): Scenario {
   }
 }
 
-/** What is to be done for one step of the trace. */
+/** Plans the real steps for the trace step at index `i`. */
 class PlannedAt {
   readonly #replayed: Replay
   readonly #i: number
@@ -94,14 +98,14 @@ class PlannedAt {
         return [this.#plain(step, `${coordinator} sends it to ${serverName(node)}, too`)]
       }
       case 'drop':
-        // What is lost does not arrive.
+        // A dropped message needs no step: it is never delivered.
         return []
       default:
         throw refusedStep(action)
     }
   }
 
-  /** What servers have after it that are up. */
+  /** Returns the expected contents of the running servers after this step. */
   facts(nodes: number): ExpectedFacts {
     const ids = Array.from({ length: nodes }, (_, id) => id)
     const known = ids.flatMap((id) => {
@@ -113,7 +117,7 @@ class PlannedAt {
     return Object.fromEntries(known)
   }
 
-  /** A read of all servers once the trace is over. */
+  /** Plans a final read of all servers. */
   audit(nodes: number): PlannedStep {
     const everything = Array.from({ length: nodes }, (_, id) => read(this.#node(id), 0)).reduce((all, some) => merge(all, some), [])
     const step: RealStep = { kind: 'operation', actor: 'auditor', operation: 'read', argument: null }
@@ -147,7 +151,7 @@ class PlannedAt {
     return { step, text: `${serverName(to)} stores for ${clientName(waits)}`, of: this.#i + 1, ...this.#becomes(waits, []) }
   }
 
-  /** What becomes of a client's request in this step, in which it has this answer. */
+  /** Returns the expected status of a client's request after this step, in which its coordinator receives `answer`. */
   #becomes(id: number, answer: KeyVersions): Pick<PlannedStep, 'allowed' | 'refusals' | 'show'> {
     const isOver = this.#client(id, 1).answers > this.#client(id).answers
     if (!isOver) return { allowed: [{ kind: 'blocked' }], show: shown }
@@ -157,14 +161,14 @@ class PlannedAt {
     return this.#ended(clientName(id), valueOf(phase?.is === 'storing' ? phase.versions : merge(phase?.result ?? [], answer)))
   }
 
-  /** A system that does better returns what was written later. */
+  /** Expects the request to complete with `value`. Returning a later write means that the system prevented the anomaly. */
   #ended(client: string, value: number | null): Pick<PlannedStep, 'allowed' | 'refusals' | 'show'> {
     const returns = (one: number | null): OutcomePattern => ({ kind: 'ok', value: { client, returns: one } satisfies Ended })
     const later = Array.from({ length: 9 }, (_, at) => at + 1).filter((write) => write > (value ?? 0))
     return { allowed: [returns(value)], refusals: later.map(returns), show: shown }
   }
 
-  /** What the client has asked last. */
+  /** Returns the client's most recent request. */
   #asked(id: number): { readonly operation: KeyOperation } {
     const { steps } = this.#replayed.trace
     const asked = steps.slice(0, this.#i + 1).findLast(({ action, args }) => action === 'ask' && args[0] === id)

@@ -1,40 +1,46 @@
 /**
- * A coordinator of reads and writes that R and W of N independent servers have to answer, as in Dynamo: last writer wins, and a sloppy
- * quorum takes the first N servers that can be reached, those beyond the N for others. It is our own, and so small that it can be read;
- * the servers know nothing of each other. A request goes on only by what it is told to do: who asks whom when is up to the caller.
+ * A minimal Dynamo-style coordinator for one request over independent servers. A read needs R replies and a write needs W acknowledgements;
+ * conflicts are resolved by last writer wins. A sloppy quorum replaces unreachable servers among the first N with stand-ins, which store
+ * hints. A request advances only when its methods are called, so the caller controls the interleaving.
  *
- * Source: DeCandia et al., Dynamo, SOSP 2007, sections 4.5 and 4.6; Attiya, Bar-Noy & Dolev, Sharing memory robustly in
- * message-passing systems, JACM 1995 (write-back); Lynch & Shvartsman, FTCS 1997 (timestamps after the newest).
+ * See DeCandia et al., Dynamo, SOSP 2007, sections 4.5 and 4.6; Attiya, Bar-Noy & Dolev, Sharing memory robustly in message-passing
+ * systems, JACM 1995 (write-back); and Lynch & Shvartsman, FTCS 1997 (querying for timestamps).
  */
 import { type OptionNames, requireOptions } from '../../../core/history-options.ts'
 
-/** A value with its timestamp. Of two, the later one wins, and of equal timestamps the greater value. */
+/** A timestamped value. The later timestamp wins, and ties go to the greater value. */
 export interface QuorumVersion {
   readonly time: number
   readonly value: number
 }
 
-/** One server, as coordinators see it. */
+/** A server, as seen by coordinators. */
 export interface QuorumReplica {
-  /** Whether the coordinator takes it for healthy. */
+  /** Returns true if the given coordinator considers this server healthy. */
   isReachable(coordinator: number): boolean
-  /** Everything that it has, whomever it is for; null where there is nothing. */
+  /** Returns the newest version stored, including hints, or null if there is none. */
   read(): Promise<QuorumVersion | null>
-  /** Keeps the newer one of what it has and this; `owner` is for whom, where it only stands in. */
+  /** Stores `version` unless a newer one is present. If `owner` is not null, it is stored as a hint for that server. */
   keep(version: QuorumVersion, owner: number | null): Promise<void>
 }
 
 export interface QuorumOptions {
-  /** The first N servers keep the value. */
+  /** The replication factor. The first N servers own the value. */
   readonly N: number
-  /** How many have to answer a read. */
+  /** The read quorum. */
   readonly R: number
-  /** How many have to store a write. */
+  /** The write quorum. */
   readonly W: number
   readonly quorum: 'strict' | 'sloppy'
-  /** What a read does with what it returns: `before` has W servers store it first; `at once` asks them itself, and does not wait to be told. */
+  /**
+   * Read repair. `after` writes the result back after replying. `before` replies only once W servers have it. `at once` is like `before`,
+   * but sends the writes immediately instead of waiting for `send` calls.
+   */
   readonly writeBack: 'none' | 'after' | 'before' | 'at once'
-  /** Where timestamps come from: the clock of the coordinator, or the newest of R servers; `at once` as above. */
+  /**
+   * The source of write timestamps: the coordinator's clock, or one more than the newest on R servers. `query at once` queries them
+   * immediately instead of waiting for `readFrom` calls.
+   */
   readonly stamps: 'clock' | 'query' | 'query at once'
 }
 
@@ -57,17 +63,17 @@ export class QuorumRequest {
   readonly #replicas: readonly QuorumReplica[]
   readonly #options: QuorumOptions
   readonly #answered = new Set<number>()
-  /** What the answers have together, and who has answered just that. */
+  /** The newest version among the replies so far. `#holders` are the servers that returned it. */
   #newest: QuorumVersion | null = null
   #holders = new Set<number>()
-  /** What is being stored, and where: for whom, if a server stands in. */
+  /** The version being stored. `#targets` maps each target server to the owner that it stands in for, or null. */
   #version: QuorumVersion | null = null
   #targets = new Map<number, number | null>()
   #stored = new Set<number>()
   #answer: QuorumAnswer = { is: 'waiting', for: 'its first step' }
   #isAbandoned = false
 
-  /** @param coordinator the number of the server that is the coordinator's own */
+  /** @param coordinator The index of the server on which the coordinator runs. */
   constructor(replicas: readonly QuorumReplica[], options: QuorumOptions, coordinator: number, operation: QuorumOperation) {
     requireOptions('QuorumRequest', options, quorumOptionNames)
     this.operation = operation
@@ -80,12 +86,12 @@ export class QuorumRequest {
     return this.#answer
   }
 
-  /** What it has stored, or still has; null while it collects. */
+  /** The version being stored, or null until the request starts storing. */
   get version(): QuorumVersion | null {
     return this.#version
   }
 
-  /** Where it reads and stores: each server, and for whom it stands in. */
+  /** The servers to read from and write to, each mapped to the owner that it stands in for, or null. */
   get places(): Map<number, number | null> {
     const { N, quorum } = this.#options
     const reachable = [...this.#replicas.keys()].filter((i) => i === this.coordinator || this.#replicas[i]?.isReachable(this.coordinator))
@@ -98,7 +104,7 @@ export class QuorumRequest {
     ])
   }
 
-  /** The coordinator begins, and does what takes nobody else. */
+  /** Starts the request. A write that needs no replies from the caller proceeds to store its value. */
   async begin(): Promise<void> {
     const { operation } = this
     const { stamps } = this.#options
@@ -108,7 +114,7 @@ export class QuorumRequest {
       for (const server of this.places.keys()) if (this.#version === null) await this.ask(server)
   }
 
-  /** One server tells what it has. @returns whether it is one that the coordinator asks */
+  /** Reads from one server and records its reply. Returns false if the request is not expecting a reply from it. */
   async ask(server: number): Promise<boolean> {
     const replica = this.places.has(server) ? this.#replicas[server] : undefined
     if (replica === undefined || this.#isAbandoned || this.#version !== null || this.#answer.is === 'done' || this.#answered.has(server))
@@ -125,7 +131,7 @@ export class QuorumRequest {
     return true
   }
 
-  /** Who is back, or stands in by now, is to store it, too. @returns whether it is one of these */
+  /** Adds a recovered or stand-in server to the write's targets. Returns false if it is not eligible or nothing is being stored. */
   sendLater(server: number): boolean {
     const { places } = this
     if (this.#version === null || !places.has(server)) return false
@@ -133,7 +139,7 @@ export class QuorumRequest {
     return true
   }
 
-  /** One server stores what is to be stored. @returns whether it is one that the coordinator sends it to */
+  /** Stores the version on one server. Returns false if that server is not a target. */
   async send(server: number): Promise<boolean> {
     const replica = this.#targets.has(server) ? this.#replicas[server] : undefined
     if (replica === undefined || this.#version === null) return false
@@ -142,13 +148,13 @@ export class QuorumRequest {
     return true
   }
 
-  /** A server has stored it. */
+  /** Records that a server has stored the version. */
   learn(server: number): void {
     this.#stored.add(server)
     this.#endIfStored()
   }
 
-  /** Its coordinator is gone: nobody will know what becomes of it, though what it has sent may still be stored. */
+  /** Marks the coordinator as crashed. An unfinished request never completes, but its writes may still be delivered. */
   abandon(): void {
     if (this.#answer.is === 'waiting') this.#isAbandoned = true
   }
@@ -167,13 +173,13 @@ export class QuorumRequest {
     if (writeBack === 'at once') for (const server of this.places.keys()) if (this.#answer.is === 'waiting') await this.send(server)
   }
 
-  /** What the coordinator's own server has may be newer, and then goes to the others instead. */
+  /** Stores `version`, or the local server's version if that is newer. */
   async #write(version: QuorumVersion): Promise<void> {
     const own = (await this.#replicas[this.coordinator]?.read()) ?? null
     await this.#store(own !== null && isNewer(own, version) ? own : version)
   }
 
-  /** Has it stored, first by the coordinator's own server. */
+  /** Begins the store phase, writing to the coordinator's local server first. */
   async #store(version: QuorumVersion): Promise<void> {
     const { places, coordinator } = this
     this.#version = version
@@ -199,7 +205,7 @@ export class QuorumRequest {
   }
 }
 
-/** Whether the first one wins. */
+/** Tests whether the first version supersedes the second. */
 function isNewer(one: QuorumVersion | null, other: QuorumVersion | null): boolean {
   if (one === null || other === null) return one !== null
   return one.time > other.time || (one.time === other.time && one.value > other.value)

@@ -1,9 +1,9 @@
-/** Which traces of the model dynamo can be taken on servers that keep one value, the last writer's, and know nothing of each other. */
+/** Restricts replay of `dynamo` traces to those that independent, single-key, last-writer-wins servers can execute. */
 import { UserError } from '../../../checker/index.ts'
 import type { TraceDocument } from '../../document/format.ts'
 import { judgedProperties } from './judge-quorum.ts'
 
-/** @throws UserError `bad-option` that says what cannot be taken, and what can */
+/** @throws UserError `bad-option` if the trace's property, bugs or constants are unsupported */
 export function requireReplayable({ property, kind, constants, bugs }: TraceDocument): void {
   if (kind !== 'path' && !judgedProperties.includes(property))
     throw refused(`only traces that violate ${judgedProperties.join(', ')} can be replayed; this one violates ${property}`)

@@ -1,4 +1,4 @@
-/** Connections of clients to Redis servers: each client has one of its own to each server. */
+/** A pool of Redis connections, with one for each pair of client and server. */
 import type { OperationError } from '../adapter.ts'
 import { type RedisAddress, RedisConnection } from './redis-server.ts'
 
@@ -14,7 +14,7 @@ export class RedisClients {
     return this.#addresses.length
   }
 
-  /** The connection of a client to the server of that number, from 0; made when it is first asked for. */
+  /** Returns a client's connection to the server at the given index, opening it on first use. */
   async of(client: string, server = 0): Promise<RedisConnection> {
     const key = `${server} ${client}`
     const known = this.#connections.get(key)
@@ -26,7 +26,7 @@ export class RedisClients {
     return made
   }
 
-  /** Once a server is back: its clients connect anew when they next ask it for something. */
+  /** Closes all connections to a server, so that clients reconnect after it restarts. */
   forget(server: number): void {
     for (const [key, connection] of this.#connections) {
       if (!key.startsWith(`${server} `)) continue

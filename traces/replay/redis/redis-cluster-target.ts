@@ -1,4 +1,4 @@
-/** A Redis Cluster, for traces of a slot that moves. */
+/** The `redis-cluster` target, which replays traces of slot migration. */
 import { openInWorkplace, refuseToKeep, required, requirePrivate, type Target } from '../target.ts'
 import { clusterSettings, RedisCluster } from './redis-cluster.ts'
 import { redisClusterPlan } from './redis-cluster-plan.ts'

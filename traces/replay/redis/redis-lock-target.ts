@@ -1,4 +1,4 @@
-/** Locks in Redis, for traces of the model chubby. */
+/** The `redis-lock` target, which replays traces of the `chubby` model. */
 import { UserError } from '../../../checker/index.ts'
 import { LockAdapter } from '../locks/lock-adapter.ts'
 import { lockPlan } from '../locks/lock-plan.ts'

@@ -1,7 +1,7 @@
 /**
- * A lock that clients take in Redis, as its documentation of `SET` and of Redlock says: a key that only one of them can set, with a time
- * to live, in one server or in a majority of several; and a resource, which is another key. Only the owner deletes the lock, by a
- * script. With tokens, the server counts the holders while it lets one in, and the resource refuses whoever is not the last it has seen.
+ * A lock in Redis, following its documentation of SET and Redlock: a key set with NX and a TTL, on one server or on a majority of several.
+ * A script deletes the key only for its owner. The protected resource is a second key. With fencing, acquisition atomically increments a
+ * token, and the resource rejects tokens older than the newest it has seen.
  */
 import type { Json } from '../../../checker/index.ts'
 import type { OperationResult } from '../adapter.ts'
@@ -9,10 +9,10 @@ import { LockFailure, type LockOptions, LockPlace, type LockService, type Stored
 import { RedisClients } from './redis-clients.ts'
 import type { RedisAddress } from './redis-server.ts'
 
-/** Longer than any run: a lease ends by a step. */
+/** Longer than any run, so that leases expire only through an explicit step. */
 export const leaseMs = 3_600_000
 
-/** Deletes a lock of one's own. */
+/** Deletes the lock if the caller owns it. */
 export const releaseScript = "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end return 0"
 
 const acquireScript = "if redis.call('set', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return redis.call('incr', KEYS[2]) end return false"
@@ -26,14 +26,11 @@ export class RedisLock implements LockService {
   readonly #clients: RedisClients
   readonly #place: LockPlace
   readonly #token: string
-  /** Where no server counts them. */
+  /** Counts acquisitions, to provide tokens when fencing is off. */
   #holders = 0
   #product = 'Redis'
 
-  /**
-   * @param servers one, or those of which a majority is the lock
-   * @param options tokens are given out by the first server
-   */
+  /** @param servers One server, or several for Redlock. The first also holds the resource and the token counter. */
   constructor(servers: readonly RedisAddress[], options: LockOptions) {
     this.#clients = new RedisClients(servers)
     this.#place = new LockPlace(options)
@@ -78,7 +75,7 @@ export class RedisLock implements LockService {
     return null
   }
 
-  /** Whoever has the key in a majority of the servers. */
+  /** Reports as holder the client whose key is on a majority of servers. */
   async observe(): Promise<StoredLock> {
     const found = await this.#everywhere('monitor', 'GET', this.#place.lock)
     const names = found.filter((reply) => reply !== null).map(String)
@@ -95,7 +92,7 @@ export class RedisLock implements LockService {
     await this.#clients.closeAndDelete(this.#place.isKept ? [] : [this.#place.lock, this.#token, this.#place.resource])
   }
 
-  /** One server after the other; whoever does not get a majority gives up what it got. */
+  /** Tries the servers in order, and releases any partial grants if it gets no majority. */
   async #acquire(client: string): Promise<number | null> {
     const set = await this.#everywhere(client, 'SET', this.#place.lock, client, 'NX', 'PX', leaseMs)
     if (this.#isMajority(set, 'OK')) {
@@ -106,7 +103,10 @@ export class RedisLock implements LockService {
     return null
   }
 
-  /** The reply of each server. An error ends the step: counting it as a "no" would look like a lock that another client holds. */
+  /**
+   * Sends a command to each server and returns the replies. An error ends the step, because treating it as a denial would look like a lock
+   * held by another client.
+   */
   async #everywhere(client: string, command: string, ...args: readonly (string | number)[]): Promise<readonly Json[]> {
     const replies: Json[] = []
     for (let server = 0; server < this.#clients.servers; server += 1)
@@ -119,7 +119,11 @@ export class RedisLock implements LockService {
   }
 }
 
-/** @throws LockFailure with what the server has said instead */
+/**
+ * Returns the value of a successful outcome.
+ *
+ * @throws LockFailure for any other outcome
+ */
 function granted(outcome: OperationResult): Json {
   if (outcome.kind === 'ok') return outcome.value
   throw new LockFailure(outcome)

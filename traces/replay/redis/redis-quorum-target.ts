@@ -5,7 +5,7 @@ import { openInWorkplace, refuseToKeep, required, requirePrivate, type Target } 
 import { RedisQuorum, type RedisQuorumOptions } from './redis-quorum.ts'
 import { RedisServer, redisProgram, redisRemedy } from './redis-server.ts'
 
-/** What is done otherwise than in the trace. */
+/** For each level, the coordinator options that override those of the trace. */
 const levels: Readonly<Record<string, (as: QuorumOptions) => Partial<QuorumOptions>>> = {
   'as in the trace': () => ({}),
   'R + W > N': ({ N, W }) => ({ R: N - W + 1 }),
@@ -16,9 +16,10 @@ const levels: Readonly<Record<string, (as: QuorumOptions) => Partial<QuorumOptio
 
 const [usualLevel = ''] = Object.keys(levels)
 
-/** Servers write what they store to a file before they answer: a crash of the process loses nothing. */
+/** Makes servers sync each write to disk before replying, so that a crash loses no data. */
 export const durableSettings: readonly string[] = ['--appendonly', 'yes', '--appendfsync', 'always']
 
+/** The `redis-quorum` target, which replays traces of the `dynamo` model. */
 export const redisQuorumTarget: Target = {
   name: 'redis-quorum',
   about: "independent Redis servers with Counterpoint's own quorum coordinator (private servers)",
@@ -38,7 +39,7 @@ export const redisQuorumTarget: Target = {
     }),
 }
 
-/** As in the trace but for the level. */
+/** Derives the coordinator options from the trace's constants, then applies the level's overrides. */
 export function quorumOptions({ trace, states, simulation }: Replay, level: string, key: string): RedisQuorumOptions {
   const { N, R, W, nodes, quorum, readRepair, stamps } = trace.constants as unknown as Constants
   const first = simulation.record(states[0] ?? [])

@@ -1,8 +1,8 @@
-/** A value with its timestamp in one Redis server, which keeps the later one; and what it keeps for others, under keys of their own. */
+/** A quorum replica backed by one Redis server. It stores a timestamped value, plus hints for other servers under separate keys. */
 import type { QuorumReplica, QuorumVersion } from '../quorum/quorum-request.ts'
 import type { RedisConnection } from './redis-server.ts'
 
-/** Last writer wins, and of equal timestamps the greater value. */
+/** Stores a version if it is newer: the later timestamp wins, and ties go to the greater value. */
 const keepScript = `
 local time = tonumber(redis.call('hget', KEYS[1], 'time') or '0')
 local value = tonumber(redis.call('hget', KEYS[1], 'value') or '0')
@@ -15,10 +15,10 @@ export class RedisReplica implements QuorumReplica {
   readonly #open: () => Promise<RedisConnection>
   readonly #key: string
   readonly #isReachable: (coordinator: number) => boolean
-  /** For whom it keeps something. */
+  /** The servers for which this replica holds hints. */
   readonly #owners = new Set<number>()
 
-  /** @param isReachable what the coordinators think of it */
+  /** @param isReachable Returns true if a coordinator considers this replica healthy. */
   constructor(open: () => Promise<RedisConnection>, key: string, isReachable: (coordinator: number) => boolean) {
     this.#open = open
     this.#key = key
@@ -41,7 +41,7 @@ export class RedisReplica implements QuorumReplica {
     await (await this.#open()).ask('EVAL', keepScript, 1, key, time, value)
   }
 
-  /** Hands over what it keeps for another one, and forgets it then. */
+  /** Performs a hinted handoff: stores the hint for `owner` on `to`, then deletes it here. */
   async handOver(owner: number, to: QuorumReplica): Promise<void> {
     const hint = await this.#get(this.#keyFor(owner))
     if (hint === null) throw new Error(`there is nothing here for server ${owner}`)
@@ -50,7 +50,7 @@ export class RedisReplica implements QuorumReplica {
     this.#owners.delete(owner)
   }
 
-  /** The value of its own, and what it keeps for others, by who they are; null where there is nothing. */
+  /** Returns this replica's own value (`owner` is null), followed by its hint for each server. Missing values are null. */
   async stored(nodes: number): Promise<readonly { readonly owner: number | null; readonly value: number | null }[]> {
     const owners = [null, ...Array.from({ length: nodes }, (_, id) => id)]
     return Promise.all(
@@ -58,13 +58,12 @@ export class RedisReplica implements QuorumReplica {
     )
   }
 
-  /** Nothing is stored. */
   async clear(): Promise<void> {
     await (await this.#open()).ask('DEL', ...this.keys)
     this.#owners.clear()
   }
 
-  /** Everything that was made in the server. */
+  /** All Redis keys that this replica may have created. */
   get keys(): readonly string[] {
     return [this.#key, ...[...this.#owners].map((owner) => this.#keyFor(owner))]
   }

@@ -1,4 +1,4 @@
-/** A Redis primary and its replicas, for traces of replication. */
+/** The `redis-replication` target, which replays traces of the `replication` model on a primary and its replicas. */
 import { UserError } from '../../../checker/index.ts'
 import { ReplicationGroup } from '../replication/replication-group.ts'
 import { asInTheTrace, type ReplicationLevel, settingsOf } from '../replication/replication-levels.ts'

@@ -1,6 +1,6 @@
 /**
- * Redis servers that replicate. A write is RPUSH, which is shown at once; one that is to be acknowledged by replicas is followed by
- * WAIT, without a time limit: it ends when enough of them have acknowledged, or when a step ends it.
+ * Redis replication. A write is an RPUSH, which is visible immediately. If replica acknowledgements are required, it is followed by WAIT
+ * without a timeout, which returns when enough replicas have acknowledged or a step unblocks it.
  */
 import type { Json } from '../../../checker/index.ts'
 import type { Completed, OperationResult } from '../adapter.ts'
@@ -39,7 +39,7 @@ export class RedisReplication implements ReplicationSystem {
   }
 }
 
-/** A write, from when it is sent until it is acknowledged. */
+/** A WAIT command in progress. `outcome` is null until it returns. */
 interface Waiting {
   outcome: OperationResult | null
   readonly ended: Promise<OperationResult>
@@ -89,7 +89,10 @@ class ReplicatedRedis implements ReplicatedServer {
     return this.#wait(session, null)
   }
 
-  /** A read that waits writes something itself: WAIT is for the writes of its own connection, and these come after what was read. */
+  /**
+   * Reads the latest value. If reads wait for replicas, the read also writes a counter, because WAIT covers only the connection's own
+   * writes, and this write follows the value that was read.
+   */
   async read(actor: string): Promise<OperationResult> {
     const session = await this.#session(actor)
     if (session === null) return refused
@@ -134,7 +137,7 @@ class ReplicatedRedis implements ReplicatedServer {
     return acknowledgedBy(this.#monitor, port)
   }
 
-  /** It executes what it receives. */
+  /** Does nothing, because Redis applies writes as it receives them. */
   async execute(): Promise<void> {}
 
   async promote(): Promise<void> {
@@ -147,11 +150,12 @@ class ReplicatedRedis implements ReplicatedServer {
     const primary = await RedisConnection.open({ host: '127.0.0.1', port })
     try {
       await become(`${this.name} follows`, async () => (await this.#info('master_link_status')) === 'up')
-      // The primary sends nothing until it has heard of the replica after the copy. So something that has come is what shows it.
+      // After the initial sync, the primary streams nothing until the replica has acknowledged it. Write a marker and wait for that to
+      // arrive.
       await primary.ask('SET', 'followed by', this.name)
       const end = Number((await infoOf(primary))('master_repl_offset'))
       await become(`${this.name} has what its primary has`, async () => {
-        // Makes the replicas acknowledge at once, and not each second; there are not so many.
+        // WAIT makes replicas acknowledge immediately instead of once a second. 9 is more than the number of replicas.
         await primary.ask('WAIT', 9, 1)
         return (await this.received()) >= end && (await acknowledgedBy(primary, this.port)) >= end
       })
@@ -183,7 +187,7 @@ class ReplicatedRedis implements ReplicatedServer {
     await this.#redis.crash()
   }
 
-  /** Where it has crashed. */
+  /** Restarts the server if it has crashed. */
   async #start(): Promise<void> {
     if (this.#isUp) return
     await this.#redis.restart()
@@ -191,12 +195,12 @@ class ReplicatedRedis implements ReplicatedServer {
     this.#monitor = await RedisConnection.open(this.#redis.address)
   }
 
-  /** What has been read or written waits for acknowledgements, if they are asked for. */
+  /** Issues WAIT if acknowledgements are required. The operation yields `value` if it succeeds. */
   async #wait(session: Session, value: Json): Promise<OperationResult> {
     const { acks, ignoresTooFew } = this.#settings
     if (acks === 0) return { kind: 'ok', value }
     const ended = session.connection.command('WAIT', acks, 0).then((outcome): OperationResult => {
-      // Whatever ends the wait, the write is there.
+      // The write has been applied regardless of how WAIT ends.
       if (outcome.kind === 'error') return { ...outcome, definite: false }
       if (outcome.kind !== 'ok') return outcome
       const isEnough = Number(outcome.value) >= acks || ignoresTooFew
@@ -211,7 +215,7 @@ class ReplicatedRedis implements ReplicatedServer {
     return this.#settle(session)
   }
 
-  /** Until the wait has ended, or the server says that the client is blocked. */
+  /** Polls until WAIT returns or the server reports the client as blocked. */
   async #settle(session: Session): Promise<OperationResult> {
     const { waiting } = session
     if (waiting === null) throw new Error(`nothing waits at ${this.name}`)
@@ -225,7 +229,7 @@ class ReplicatedRedis implements ReplicatedServer {
     }
   }
 
-  /** The connections of the clients are broken, or have been told that their waiting is over. */
+  /** Collects the outcomes of pending WAITs after a crash or role change has ended them, and closes all sessions. */
   async #lost(): Promise<readonly Completed[]> {
     const completed: Completed[] = []
     for (const [actor, { waiting }] of this.#sessions) {
@@ -236,7 +240,7 @@ class ReplicatedRedis implements ReplicatedServer {
     return completed
   }
 
-  /** Null where nobody listens. */
+  /** Returns an actor's session, opening it on first use. Returns null if there is none and the server is down. */
   async #session(actor: string): Promise<Session | null> {
     const known = this.#sessions.get(actor)
     if (known !== undefined) return known
@@ -257,7 +261,10 @@ async function infoOf(connection: RedisConnection): Promise<(name: string) => st
   return (name) => new RegExp(`^${name}:(\\S+)`, 'm').exec(text)?.[1] ?? ''
 }
 
-/** Of a primary: what it knows of the replica that listens at a port. One that still gets its copy does not count for WAIT. */
+/**
+ * Returns the offset that the replica on `port` has acknowledged to the primary. Returns 0 during its initial sync, when it does not count
+ * for WAIT.
+ */
 async function acknowledgedBy(primary: RedisConnection, port: number): Promise<number> {
   const replica = new RegExp(`^slave\\d+:.*port=${port},state=online,offset=(\\d+)`, 'm')
   return Number(replica.exec(String(await primary.ask('INFO', 'replication')))?.[1] ?? 0)

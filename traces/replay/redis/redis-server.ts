@@ -1,4 +1,4 @@
-/** A private Redis server, which keeps nothing on disk unless told, and connections whose commands each come to one outcome. */
+/** Private Redis servers, which have no persistence by default, and connections that report each command's result as an outcome. */
 import type { Redis, RedisOptions } from 'ioredis'
 import { type Json, UserError } from '../../../checker/index.ts'
 import { thrownText } from '../../../core/errors.ts'
@@ -11,7 +11,7 @@ import { required, type TargetOptions } from '../target.ts'
 import { withVersion } from '../versions.ts'
 import { parseRedisUrl } from './redis-url.ts'
 
-/** Where the program is; null where it is not installed. */
+/** Returns the path of the Redis or Valkey server, or null if neither is installed. */
 export function redisProgram(): string | null {
   return findProgram('redis-server') ?? findProgram('valkey-server')
 }
@@ -37,8 +37,11 @@ export class RedisServer {
   }
 
   /**
-   * @param settings as on the command line, after ours: `['--appendonly', 'yes']`
-   * @throws ServerError; UserError `bad-option` where the client is not installed, by which it is asked whether it is ready
+   * Starts a server on a free port.
+   *
+   * @param settings Command-line arguments that override the defaults, such as `['--appendonly', 'yes']`.
+   * @throws ServerError if the server does not start
+   * @throws UserError `bad-option` if ioredis, which the readiness check needs, is not installed
    */
   static async start(place: ServerSandbox, program: string, settings: readonly string[] = []): Promise<RedisServer> {
     await client()
@@ -51,18 +54,18 @@ export class RedisServer {
     return { host: '127.0.0.1', port: this.port }
   }
 
-  /** The process; another one after a restart. */
+  /** The current server process, which changes on restart. */
   get server(): PrivateServer {
     if (this.#server === null) throw new Error(`${this.name} has not been started`)
     return this.#server
   }
 
-  /** Connections break; data stay only where the settings keep them on disk. */
+  /** Kills the process. Data survives only if persistence is enabled. */
   crash(): Promise<void> {
     return this.server.kill()
   }
 
-  /** Starts the program, where it runs after a crash of it, on the port that it had. */
+  /** Starts a new process with the same port and directory, killing the old one first. */
   async restart(): Promise<void> {
     await this.#server?.kill()
     this.#server = await this.#place.start({
@@ -75,7 +78,7 @@ export class RedisServer {
   }
 }
 
-/** Replication is as prompt as it can be, and nothing is given up because time passes. */
+/** Disables persistence, starts replication without delay, and makes replication timeouts longer than any run. */
 const defaults: readonly string[] = [
   ...['--bind', '127.0.0.1'],
   ...['--save', ''],
@@ -85,15 +88,15 @@ const defaults: readonly string[] = [
   ...['--repl-ping-replica-period', '3600'],
 ]
 
-/** What the names of a run's keys begin with. The braces keep them on one server of a cluster. */
+/** Returns the key prefix for a run. The hash tag keeps all its keys on one cluster node. */
 export function keysOf(run: string): string {
   return `{${run}}:`
 }
 
-/** A port of a host, or a URL: `redis://user:password@host:6379/0`. */
+/** The address of a private server, or the URL given with --target, such as `redis://user:password@host:6379/0`. */
 export type RedisAddress = { readonly host: string; readonly port: number } | { readonly url: string }
 
-/** One connection. It never reconnects. */
+/** A single connection that never reconnects or retries. */
 export class RedisConnection {
   readonly #redis: Redis
   /** Whether the server was given with --target. No trace crashes or reconfigures such a server, so none of its errors is a verdict. */
@@ -152,14 +155,21 @@ export class RedisConnection {
     }
   }
 
-  /** The value of a command that the run itself needs. @throws Error with what the server says, or that it is lost */
+  /**
+   * Runs a command that must succeed, such as for setup or observation, and returns its value.
+   *
+   * @throws Error if the server returns an error or the connection is lost
+   */
   async ask(name: string, ...args: readonly (string | number)[]): Promise<Json> {
     const outcome = await this.command(name, ...args)
     if (outcome.kind === 'ok') return outcome.value
     throw new Error(outcome.kind === 'error' ? `${name}: ${outcome.message}` : `${name}: ${outcome.kind}`)
   }
 
-  /** Which server it is: `Redis 7.0.15`. Valkey tells for older clients which Redis it is like, too. */
+  /**
+   * Returns the product and version, such as `Redis 7.0.15`. Valkey is checked first, because it also reports a `redis_version` for
+   * compatibility.
+   */
   async product(): Promise<string> {
     const info = await this.info('server')
     if (info === null) return 'Redis (unknown version)'
@@ -174,12 +184,13 @@ export class RedisConnection {
     return outcome.kind === 'ok' ? String(outcome.value) : null
   }
 
-  /** What it waits for is lost. */
+  /** Disconnects immediately, abandoning any pending commands. */
   close(): void {
     this.#redis.disconnect()
   }
 }
 
+/** ioredis options that disable automatic reconnection, retries, queueing and handshake commands. */
 const unaided = {
   lazyConnect: true,
   retryStrategy: () => null,
@@ -237,14 +248,14 @@ async function isReady(address: RedisAddress): Promise<boolean> {
   }
 }
 
-/** The only error by which Redis itself refuses what a trace may ask for. All others, such as OOM, MOVED or READONLY, are of the server. */
+/** The only error code with which Redis prevents a trace's step. All others, such as OOM, MOVED or READONLY, are unrelated to the trace. */
 const tooFewReplicas = 'NOREPLICAS'
 
 function isReplyError(error: unknown): boolean {
   return error instanceof Error && error.name === 'ReplyError'
 }
 
-/** An error of the server is definite, with its first word as its code. A connection that is lost meanwhile tells nothing. */
+/** Converts a client error to an outcome. A server reply is definite, and its first word is the code. A lost connection is indefinite. */
 function failure(error: unknown): OperationResult {
   const message = error instanceof Error ? error.message : String(error)
   const [, code = 'ERR', text = message] = /^([A-Z]+) (.*)$/s.exec(message) ?? []

@@ -1,4 +1,4 @@
-/** A stream in Redis, for traces of queues and of consumers that crash. */
+/** The `redis-stream` target, which replays traces of the `sqs` and `consumer-offsets` models. */
 import { consumerPlan } from '../queues/consumer-plan.ts'
 import { sqsPlan } from '../queues/sqs-plan.ts'
 import { openInWorkplace, refuseToKeep, type Target } from '../target.ts'

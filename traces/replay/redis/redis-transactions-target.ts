@@ -1,4 +1,4 @@
-/** Transactions in Redis, for traces of transactions. */
+/** The `redis-transactions` target, which replays traces of the `transactions` model. */
 import { openInWorkplace, refuseToKeep, type Target } from '../target.ts'
 import { transactionsPlan } from '../transactions/plan.ts'
 import { describeKeys, keysOf, redisFor, redisProgram, redisRemedy } from './redis-server.ts'

@@ -3,7 +3,7 @@ import { openInWorkplace, required, requirePrivate, type Target } from '../targe
 import { RedisServer, redisProgram, redisRemedy } from './redis-server.ts'
 import { Redlock } from './redlock.ts'
 
-/** What servers keep when they crash, as settings. */
+/** The persistence settings for each level, which determine whether locks survive a crash. */
 const settingsOf: Readonly<Record<string, readonly string[]>> = {
   'appendonly no': [],
   'appendfsync always': ['--appendonly', 'yes', '--appendfsync', 'always'],
@@ -11,6 +11,7 @@ const settingsOf: Readonly<Record<string, readonly string[]>> = {
 
 const [usualLevel = ''] = Object.keys(settingsOf)
 
+/** The `redlock` target, which replays traces of the `chubby-cell` model. */
 export const redlockTarget: Target = {
   name: 'redlock',
   about: 'a lock granted by a majority of Redis servers (private servers)',

@@ -1,6 +1,6 @@
 /**
- * Redlock server by server: clients ask each server for the lock by `SET NX PX`, and hold it while they count on a majority. Answers may
- * be on their way for as long as the scenario wants, and the servers crash.
+ * An adapter that runs Redlock one server at a time. A client requests the lock from each server with SET NX PX, and holds it while it has
+ * grants from a majority. The scenario controls reply delays, expiry and crashes.
  */
 import { getOrMake } from '../../../core/get-or-make.ts'
 import { type Adapter, type Capability, done, type OperationResult, type RealStep, type StepResult } from '../adapter.ts'
@@ -11,18 +11,18 @@ import type { RedisServer } from './redis-server.ts'
 
 export interface RedlockOptions {
   readonly level: string
-  /** The key of the lock, in each server. */
+  /** The lock's key on every server. */
   readonly key: string
 }
 
-/** Extends a lock of one's own. */
+/** Extends the lock if the caller owns it. */
 const extendScript = "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('pexpire', KEYS[1], ARGV[2]) end return 0"
 
-/** What a client knows of the servers. */
+/** A client's view of the servers. */
 interface Answers {
-  /** What each server has said last. */
+  /** Whether each server granted the latest request. The reply may not have been delivered yet. */
   readonly said: Map<number, boolean>
-  /** The servers that it counts on. */
+  /** The servers whose grants the client has received and still considers valid. */
   readonly counted: Set<number>
 }
 
@@ -53,7 +53,7 @@ export class Redlock implements Adapter {
     return { outcome: await this.#take(step), completed: [] }
   }
 
-  /** Servers that have crashed are started again. */
+  /** Restarts crashed servers and deletes the lock. */
   async reset(): Promise<boolean> {
     for (const server of this.#down) {
       await this.#servers[server]?.restart()
@@ -107,7 +107,7 @@ export class Redlock implements Adapter {
     }
   }
 
-  /** Whether the server lets the client have the lock, or have it for longer. */
+  /** Acquires or extends the lock on one server. The outcome's value is true if it was granted. */
   async #ask(client: string, server: number): Promise<OperationResult> {
     const { key } = this.#options
     const connection = await this.#clients.of(client, server)

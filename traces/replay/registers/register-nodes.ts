@@ -1,34 +1,46 @@
-/** A register that a cluster of real servers replicates, as the adapter drives it. */
+/** The interface between `RegisterAdapter` and a real cluster that replicates a register. */
 import type { Json } from '../../../checker/index.ts'
 import type { LinkProxies } from '../servers/mesh.ts'
 
 export interface RegisterNodes {
-  /** With version and level: `etcd 3.4.23, serializable reads`. */
+  /** The display name with version and level, such as `etcd 3.4.23, serializable reads`. */
   readonly name: string
   readonly mesh: LinkProxies
-  /** All are connected, and server 0 leads; the register has not been written. */
+  /** Establishes the initial state: all servers are connected, server 0 leads and the register is unwritten. */
   ready(): Promise<void>
-  /** Another register in the place of this one, which has not been written, and all as when it was ready first. @throws ServerError */
+  /**
+   * Switches to a fresh register and restores the initial state.
+   *
+   * @throws ServerError if the cluster cannot be restored
+   */
   renew(): Promise<void>
-  /** What a server has applied, by its own word, where it can be asked. */
+  /** Returns the value that a server has applied locally, if the system exposes it. */
   applied?(server: number): Promise<Json>
-  /** A server comes to lead those that it is connected to. */
+  /** Makes a server the leader of those it can reach. */
   elect(server: number): Promise<void>
-  /** Waits until a server has applied what those have that it is connected to. */
+  /** Waits until a server has caught up with those it can reach. */
   catchUp(server: number): Promise<void>
-  /** Waits until a server follows its leader again, after it was cut off. */
+  /** Waits until a server follows its leader again after a partition. */
   rejoin(server: number): Promise<void>
-  /** As a client of its own. @throws RefusedError */
+  /**
+   * Writes through a server on behalf of `actor`.
+   *
+   * @throws RefusedError if the server rejects the request
+   */
   write(actor: string, server: number, value: Json, signal: AbortSignal): Promise<void>
-  /** Null for what nobody has written. @throws RefusedError */
+  /**
+   * Reads through a server. Returns null if the register was never written.
+   *
+   * @throws RefusedError if the server rejects the request
+   */
   read(actor: string, server: number, signal: AbortSignal): Promise<Json>
-  /** Asks a server for something that it answers by itself, and waits for the answer. */
+  /** Waits for the reply to a request that the server handles locally. */
   probe(server: number): Promise<void>
-  /** Ends the connections of clients. Safe to call more than once. */
+  /** Closes client connections. Idempotent. */
   close(): Promise<void>
 }
 
-/** What a server has answered instead. */
+/** An error response from a server. */
 export class RefusedError extends Error {
   override readonly name = 'RefusedError'
   readonly code: string
@@ -40,8 +52,8 @@ export class RefusedError extends Error {
 }
 
 /**
- * Written values are followed by so many blanks, in bytes: that an entry with one is on its way is what the counters of the links say, as
- * everything else that goes there meanwhile is much less.
+ * Values are padded to this size so that a link's byte count shows when a log entry has crossed it. Other traffic in the meantime is much
+ * smaller.
  */
 export const entryBytes = 16_384
 
@@ -53,5 +65,5 @@ export function valueOf(entry: string): Json {
   return JSON.parse(entry) as Json
 }
 
-/** What the fact is called that says what a server has applied; null for nothing. */
+/** Returns the name of the fact that holds a server's applied value. */
 export const appliedName = (server: number): string => `server ${server}: has applied`

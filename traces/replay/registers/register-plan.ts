@@ -1,7 +1,7 @@
 /**
- * A trace of the model of Raft's clients as a plan for a cluster that replicates a register. The model's messages are what links let
- * through: servers that none reaches are cut off, entries go through before what is committed by them, and what acknowledges them is held
- * until the model delivers it. Elections are the servers' own, and so are heartbeats.
+ * Translates a trace of the `raft-clients` model into steps on a cluster that replicates a register. Model messages are approximated by
+ * controlling links: servers that exchange no further messages are partitioned, entries are delivered before their commit index, and
+ * acknowledgements are held until the model delivers them. The servers run their own elections and heartbeats.
  */
 import { type Envelope, type Json, UserError } from '../../../checker/index.ts'
 import { registerAt } from '../../../models/raft/clients/session.ts'
@@ -14,7 +14,7 @@ import { operationsSeen } from './operations-seen.ts'
 import { everybodyElse, type ReadResult, type RegisterMessage } from './register-adapter.ts'
 import { appliedName } from './register-nodes.ts'
 
-/** What our oracle is asked of the real history. */
+/** The consistency level that corresponds to each model property. */
 const levels: Readonly<Record<string, LevelName>> = {
   linearizable: 'linearizable',
   readYourWrites: 'read-your-writes',
@@ -34,10 +34,14 @@ interface ModelClient {
 
 type EntryEnvelope = Envelope<{ readonly kind: string; readonly entries?: RaftLog }>
 
-/** @throws UserError `bad-option` for a trace with steps that cannot be taken on real servers, and for properties of their insides */
+/**
+ * Builds the scenario for a `raft-clients` trace.
+ *
+ * @throws UserError `bad-option` if a step cannot be executed on real servers, or the property is not observable by clients
+ */
 export function registerPlan(replayed: Replay): Scenario {
   const { trace, states, simulation: sim } = replayed
-  // A path is not judged.
+  // A path has no property to check, so any level will do.
   const level = trace.kind === 'path' ? levels['linearizable'] : levels[trace.property]
   const { constants, steps, model, bugs } = trace
   if (level === undefined)
@@ -60,7 +64,10 @@ export function registerPlan(replayed: Replay): Scenario {
     const isRead = step.kind === 'operation' && step.operation === 'read'
     planned.push({ step, text, of, allowed, ...(isRead && { show: shownRead }) })
   }
-  /** Of those that are cut off it is known what they have applied; and of one whose client is answered, or that hears what is committed. */
+  /**
+   * Attaches expected applied values to the last planned step. They are predictable for partitioned servers, and for those in `also`, which
+   * have just answered a client or received a commit.
+   */
   const know = (of: number, also: readonly number[]): void => {
     const last = planned.at(-1)
     if (last?.of !== of) return
@@ -149,14 +156,14 @@ export function registerPlan(replayed: Replay): Scenario {
   }
 }
 
-/** @param level one of the oracle's */
+/** Verifies a register history at a consistency level. */
 export function judgeRegister(history: readonly HistoryEvent<Value>[], level: LevelName): HistoryFinding {
   const { verdict, decision } = verify(history, register, { level })
   const why = decision.verdict === 'violated' ? `: ${decision.sentence}` : ''
   return { violated: verdict === 'violated', text: `${level} ${verdict}${why}` }
 }
 
-/** What a read returned. */
+/** Formats a `ReadResult`. */
 export function shownRead(value: unknown): string {
   const { read } = value as ReadResult
   return read === null ? 'nothing' : JSON.stringify(read)
@@ -166,17 +173,17 @@ export function nameOf(client: number): string {
   return `client ${client}`
 }
 
-/** To whom, and from whom. */
+/** Returns the endpoints of a `receive` step. */
 function linkOf(args: readonly Json[]): readonly [to: number, from: number] {
   return [args[0] as number, (args[1] as unknown as EntryEnvelope).from]
 }
 
-/** The server that takes the step. */
+/** Returns the server that takes a step. */
 function answererOf(args: readonly Json[]): number {
   return [args[0]].flat()[0] as number
 }
 
-/** What a message is to real servers; null for what they do by themselves. */
+/** Classifies a model message for replay. Returns null for messages that need no step, such as heartbeats and votes. */
 function messageOf(
   args: readonly Json[],
   [before, after]: readonly [ModelServer, ModelServer],

@@ -1,6 +1,6 @@
 /**
- * A trace of the models of replicated data as a plan for a library: writes, and what replicas tell each other. After each step, what the
- * replica shows is held against the model's state. Partitions are not taken: they make messages wait, as the steps do anyway.
+ * Translates a trace of a CRDT model into local updates and gossip between library replicas. Each replica's value is compared with the
+ * model after every step. Partitions are skipped, because the order of deliveries already reflects them.
  */
 import type { Json, State } from '../../../checker/index.ts'
 import { growOnlyCounter, lastWriterWinsRegister } from '../../../models/index.ts'
@@ -17,7 +17,7 @@ interface Version {
 }
 type Counts = readonly number[]
 
-/** The part of a replica's state in the models that it shows. */
+/** The fields of a model replica that determine its visible value. */
 interface ModelReplica {
   readonly version?: Version
   readonly counts?: Counts

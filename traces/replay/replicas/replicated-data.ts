@@ -1,25 +1,25 @@
-/** What a library of replicated data must let us do: keep a register or a counter on replicas, and carry their messages. */
+/** The interface to a CRDT library that provides a register and a counter. */
 
 export interface Replica {
   write(value: number): void
   increment(): void
-  /** The register's value, null where there is none yet. */
+  /** Returns the register's value, or null if it was never written. */
   value(): number | null
   count(): number
-  /** All that it knows, for another replica. */
+  /** Encodes the replica's full state for `merge` on another replica. */
   tell(): Uint8Array
   hear(told: Uint8Array): void
 }
 
 export interface ReplicatedData {
-  /** With its version. */
+  /** The library's name and version. */
   readonly name: string
-  /** How increments are kept. */
+  /** A description of how the counter is represented. */
   readonly counter: string
   makeReplica(self: number): Replica
 }
 
 export const replicaName = (replica: number): string => `replica ${replica}`
 
-/** What the fact is called that says what a replica shows. */
+/** Returns the name of the fact that holds a replica's visible value. */
 export const shownName = (replica: number): string => `${replicaName(replica)}: shows`

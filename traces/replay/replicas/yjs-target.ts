@@ -1,4 +1,4 @@
-/** A library of replicated data, in this process. */
+/** The `yjs` target, which replays traces of CRDT models in this process. */
 import { openInProcess, type Target } from '../target.ts'
 import { ReplicaGroup } from './replica-group.ts'
 import { kindOf, replicasPlan } from './replicas-plan.ts'

@@ -1,17 +1,17 @@
 /**
- * yjs: documents that merge each other's updates. A register is an entry of a map. A counter, which it does not have, is a map with an entry
- * for each replica, or, as it is often written, one entry that everybody increments.
+ * CRDT replicas backed by Yjs documents. The register is a map entry. Yjs has no counter type, so a counter is either one map entry per
+ * replica or, as is commonly but incorrectly done, a single shared entry.
  */
 import { createRequire } from 'node:module'
 import { withVersion } from '../versions.ts'
 import type { Replica, ReplicatedData } from './replicated-data.ts'
 
-/** Users have the package only if they want to replay on it: it is loaded when it is asked for. */
+/** Loads yjs on demand, because it is an optional dependency. */
 const require = createRequire(import.meta.url)
 
 export const yjsRemedy = 'run: npm install yjs'
 
-/** How increments are kept. */
+/** The supported counter representations. */
 export const yjsCounters = ['entry per replica', 'one entry'] as const
 
 export function hasYjs(): boolean {
@@ -30,7 +30,7 @@ export function yjs(counter: string = yjsCounters[0]): ReplicatedData {
     counter,
     makeReplica: (self): Replica => {
       const doc = new Doc()
-      // Which of two concurrent writes wins depends on it; by itself it is random.
+      // The client ID decides which concurrent write wins, and is random by default.
       doc.clientID = self + 1
       const [register, counts] = [doc.getMap('register'), doc.getMap('counts')]
       const entry = counter === 'one entry' ? 'all' : String(self)

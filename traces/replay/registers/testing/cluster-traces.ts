@@ -1,4 +1,4 @@
-/** The shortest traces of clients of Raft, and of locks with leases, that clusters of real servers are taken along. */
+/** Shortest counterexamples of the `raft-clients` and `chubby` models, for tests against real clusters. */
 import { type CheckOptions, check, type Model } from '../../../../checker/index.ts'
 import { chubby, raftClients } from '../../../../models/index.ts'
 import { type Replay, replay } from '../../../document/replay.ts'
@@ -16,7 +16,7 @@ export function traceOf(model: Model, property: string, options: CheckOptions): 
 export const localReads: Readonly<Record<string, string | boolean>> = { reads: 'local', isElected: true }
 const sessions = { ...localReads, judged: 'sessions' }
 
-/** Reads at a follower that return what is old, by the level that they violate. */
+/** Returns scenarios with stale follower reads, named by the level that they violate. */
 export function staleReads(plan: (replayed: Replay) => Scenario): Named {
   return [
     ['linearizable', plan(traceOf(raftClients, 'linearizable', { constants: localReads }))],
@@ -25,13 +25,13 @@ export function staleReads(plan: (replayed: Replay) => Scenario): Named {
   ]
 }
 
-/** Holders of a lock that act after the next one has. */
+/** Scenarios in which a former lock holder writes after its successor. */
 export const lateHolders: Named = [
   ['requests without sequencers', lockPlan(traceOf(chubby, 'ordered', { bugs: ['no-sequencer-check'] }))],
   ['no lock-delay', lockPlan(traceOf(chubby, 'ordered', { bugs: ['no-lock-delay'] }))],
 ]
 
-/** Who does something in a scenario. */
+/** Returns the clients that issue operations in a scenario. */
 export function actorsOf({ steps }: Scenario): readonly string[] {
   return [...new Set(steps.flatMap(({ step }) => (step.kind === 'operation' ? [step.actor] : [])))]
 }

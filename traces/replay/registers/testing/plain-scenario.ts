@@ -1,4 +1,4 @@
-/** Scenarios of a register that are written by hand: what no trace of a model tells, as nothing that is promised is violated there. */
+/** Helpers for handwritten register scenarios. These cover behaviour that violates no guarantee, and so has no counterexample trace. */
 import type { RealStep } from '../../adapter.ts'
 import type { HistoryFinding, OutcomePattern, PlannedStep, Scenario } from '../../scenario.ts'
 import { operationsSeen } from '../operations-seen.ts'
@@ -7,10 +7,10 @@ import { everybodyElse } from '../register-adapter.ts'
 type Planned = readonly [text: string, step: RealStep, ...allowed: readonly OutcomePattern[]]
 
 const ok: OutcomePattern = { kind: 'ok' }
-/** A server gives up on what has waited for long, as during a slow election. Its client knows no more then than while it waited. */
+/** A server may time out a blocked request, for example during a slow election. Its effect is then unknown. */
 const givenUp: OutcomePattern = { kind: 'unknown' }
 
-/** A client writes, and is answered, or else waits for it. */
+/** Plans a write, which is expected to succeed by default. */
 export function writes(actor: string, node: number, value: number, allowed: OutcomePattern = ok): Planned {
   return [
     `${actor}: write ${value} at ${node}`,
@@ -19,12 +19,12 @@ export function writes(actor: string, node: number, value: number, allowed: Outc
   ]
 }
 
-/** A client reads this. */
+/** Plans a read that returns `expected`. */
 export function reads(actor: string, node: number, expected: number): Planned {
   return [`${actor}: read at ${node}`, readAt(actor, node), { kind: 'ok', value: { read: expected } }]
 }
 
-/** A client waits for an answer, which may come later and is this then. */
+/** Plans a read that may block, and returns `expected` if it completes. */
 export function waits(actor: string, node: number, expected: number): Planned {
   return [`${actor}: read at ${node}`, readAt(actor, node), { kind: 'blocked' }, { kind: 'ok', value: { read: expected } }]
 }
@@ -41,7 +41,7 @@ export function isElected(node: number): Planned {
   return [`${node}: is elected`, { kind: 'timer', node: String(node), timer: 'election' }, ok]
 }
 
-/** The links of a server pass again, and it applies what it has missed. */
+/** Plans the steps that reconnect a partitioned server and let it catch up. */
 export function returns(node: number): readonly Planned[] {
   return [
     [`${node}: is back`, { kind: 'link', from: String(node), to: everybodyElse, mode: 'pass' }, ok],
@@ -56,7 +56,7 @@ export function scenario(name: string, steps: readonly Planned[], judge: Scenari
   return { name, steps: planned, history: operationsSeen, judge }
 }
 
-/** A write that a server took is lost: it was never answered, somebody has written since, and nobody has ever read it. */
+/** Returns a check that reports a write as lost if it was never acknowledged, and later reads exist but none returns its value. */
 export function lostWrite(value: number): Scenario['judge'] {
   return (history): HistoryFinding => {
     const isAnswered = history.some(({ type, f, value: of }) => type === 'ok' && f === 'write' && of === value)
