@@ -1,4 +1,7 @@
-/** Parses the URL of --target. Client libraries skip what they do not understand and fall back to defaults, so every part is accounted for here. */
+/**
+ * Parses the URL given with --target. Client libraries silently ignore parts that they do not support and fall back to defaults, so every
+ * part is checked here.
+ */
 import { UserError } from '../../core/errors.ts'
 import { hasUnescapedPassword, redactUrl } from '../../core/redact.ts'
 
@@ -12,7 +15,7 @@ export interface TargetUrl {
   readonly port: string
   /** With its leading slash. */
   readonly path: string
-  /** The query parameters, except those that were taken for the fields above. */
+  /** The query parameters, except those consumed by the fields above. */
   readonly parameters: ReadonlyMap<string, string>
 }
 
@@ -59,8 +62,9 @@ export function parseTargetUrl(text: string, { schemes, defaultScheme, example }
 
 /**
  * Returns a warning for each query parameter that is not in `supported`.
- * @param tlsRemedy how to turn on TLS; `null` if the connection already uses it
- * @throws UserError `bad-option` if ignoring a parameter would send the password unencrypted against the user's wish
+ *
+ * @param tlsRemedy Instructions for enabling TLS, or null if the connection already uses it.
+ * @throws UserError `bad-option` if an unsupported parameter requests TLS, since ignoring it would send the password unencrypted
  */
 export function checkParameters({ parameters }: TargetUrl, supported: readonly string[], tlsRemedy: string | null): readonly string[] {
   // A name without a value may be the rest of a password that contains an unescaped `&`.
@@ -81,7 +85,7 @@ export function urlError(url: string, problem: string): UserError {
 
 const missingHost = 'missing.invalid'
 
-/** A `%` that starts no escape sequence stands for itself. */
+/** Percent-decodes text, or returns it unchanged if it contains an invalid escape sequence. */
 function decode(text: string): string {
   try {
     return decodeURIComponent(text)

@@ -1,4 +1,4 @@
-/** What a trace can be replayed on: a system that can be opened for a scenario. */
+/** The `Target` interface for systems that traces can be replayed on, and helpers for implementing it. */
 import { randomBytes } from 'node:crypto'
 import { UserError } from '../../checker/index.ts'
 import type { OptionNames } from '../../core/history-options.ts'
@@ -8,68 +8,80 @@ import type { Scenario } from './scenario.ts'
 import { ServerSandbox } from './servers/server-sandbox.ts'
 
 export interface TargetOptions {
-  /** One of the levels of the target; its default, unless told. */
+  /** One of the target's `levels`. Defaults to the first. */
   readonly level?: string
-  /** A server of the user's, where only what is made for the run is touched; a private one by default. */
+  /** The URL of an existing server, on which only objects created for the run are modified. By default, a private server is started. */
   readonly url?: string
-  /** Leaves what was made where it is. */
+  /** Whether to leave the run's data in place afterwards. */
   readonly keep?: boolean
 }
 
 export const targetOptionNames: OptionNames<TargetOptions> = { level: true, url: true, keep: true }
 
-/** A target that is there, until it is closed. */
+/** An opened target. Call `close` to release its servers. */
 export interface OpenTarget {
   readonly adapter: Adapter
-  /** Where what was made stays, if it is kept. */
+  /** A description of where the run's data is stored, for use with `keep`. */
   readonly where: string
   /** Options that have no effect, and server settings that may affect the result, as complete sentences. */
   readonly warnings?: readonly string[]
   readonly close: () => Promise<void>
 }
 
+/**
+ * A real system that traces can be replayed on. `plan` translates a trace into a scenario, and `open` provides the adapter that executes
+ * it.
+ */
 export interface Target {
   readonly name: string
   readonly about: string
   /** The models whose traces it can replay. */
   readonly models: readonly string[]
-  /** Its own words for how it isolates transactions, or keeps data; the first is what it does unless told. */
+  /** The names of its isolation or consistency configurations. The first is the default. */
   readonly levels: readonly string[]
-  /** There is no server of the user's to use. */
+  /** Set if the target runs in this process and uses no server. */
   readonly isInProcess?: true
-  /** Whether a server of the user's can replace the private one, at least for some traces. Only used for hints in errors. */
+  /** Set if an existing server can be used for at least some traces. Only used for hints in errors. */
   readonly acceptsUrl?: true
-  /** Whether it shows nothing that could differ from the model, but errors. */
+  /** True if the target exposes no results or state, so that only errors can be detected. */
   readonly isSilent?: boolean
-  /** What to install where it is not there; null where it is. */
+  /** Returns installation instructions, or null if the target is installed. */
   readonly missing: () => string | null
   readonly plan: (replay: Replay) => Scenario
   readonly open: (options: TargetOptions, scenario: Scenario, replayed: Replay) => Promise<OpenTarget>
 }
 
-/** What is said of a target that is silent, whatever it did. */
+/** The reason for the inconclusive verdict on a silent target. */
 export const nothingShown = 'no step has failed, but nothing else was compared; add see to the implementation, or returns to an action'
 
-/** The plan of a trace on a target. A path violates nothing of the model's, and so there is nothing to judge. */
+/** Plans a trace on a target. A `path` trace has no violation, so only conformance is checked. A silent target is always inconclusive. */
 export function scenarioOf(target: Target, replayed: Replay): Scenario {
   const planned = target.plan(replayed)
   const scenario = replayed.trace.kind === 'path' ? { ...planned, name: `conformance of ${replayed.trace.model}`, judge: null } : planned
   return target.isSilent ? { ...scenario, judge: () => ({ violated: false, isOpen: true, text: nothingShown }) } : scenario
 }
 
-/** @throws UserError `bad-option` for a server of the user's, and for what is to be kept: nothing is made outside of the process */
+/**
+ * Opens a target that runs in this process.
+ *
+ * @throws UserError `bad-option` if `url` or `keep` is set
+ */
 export function openInProcess(name: string, { url, keep }: TargetOptions, make: () => Adapter): OpenTarget {
   const given = url !== undefined ? '--target' : keep ? '--keep' : null
   if (given !== null) throw new UserError('bad-option', `${name} runs in this process; remove ${given}`)
   return { adapter: make(), where: 'this process', close: async () => {} }
 }
 
-/** @throws UserError `bad-option` for a server of the user's, with what needs private ones */
+/** @throws UserError `bad-option` with the reason `why` if `url` is set */
 export function requirePrivate({ url }: TargetOptions, why: string): void {
   if (url !== undefined) throw new UserError('bad-option', `${why}; remove --target`)
 }
 
-/** @throws UserError `bad-option` where only private servers have the data, and these forget it with their process */
+/**
+ * For targets whose private servers lose their data on exit.
+ *
+ * @throws UserError `bad-option` if `keep` is set without `url`
+ */
 export function refuseToKeep(name: string, { url, keep }: TargetOptions): void {
   if (keep && url === undefined)
     throw new UserError('bad-option', `the data of private ${name} servers is deleted when they stop; remove --keep`)
@@ -77,20 +89,19 @@ export function refuseToKeep(name: string, { url, keep }: TargetOptions): void {
 
 export type Opened = Omit<OpenTarget, 'close'>
 
-/** What a target that starts servers makes its adapter of. */
+/** The resources that `openInSandbox` provides for building an adapter. */
 export interface TargetResources {
-  /** A folder for private servers and their data; made when it is first asked for. */
+  /** Returns the sandbox for private servers, creating it on first use. */
   readonly workplace: () => ServerSandbox
-  /** A name that nothing else has, for what is made in a server. */
+  /** A unique name for objects created on a server. */
   readonly name: string
-  /** Has something closed once the servers are. */
+  /** Registers a resource to close after the servers have stopped, and returns it. */
   readonly closingToo: <T extends { close(): Promise<void> }>(what: T) => T
 }
 
 /**
- * Opens a target whose servers live in a workplace, which is closed with it, and also where it cannot be opened.
- *
- * @throws what `make` throws
+ * Opens a target that may start private servers. Its sandbox and registered resources are closed when the target is closed, or if `make`
+ * throws.
  */
 export async function openInWorkplace(
   name: string,
@@ -122,9 +133,9 @@ export async function openInWorkplace(
 }
 
 /**
- * The level of a target whose levels are not all of one model; the first of this one's, unless told.
+ * Resolves the level for a target whose levels depend on the model. Defaults to the first of `levels`.
  *
- * @throws UserError `bad-option` for a level of another model
+ * @throws UserError `bad-option` if the requested level is not one of `levels`
  */
 export function levelFor<Level extends string>(model: string, levels: readonly [Level, ...Level[]], { level }: TargetOptions): Level {
   const found = level === undefined ? levels[0] : levels.find((one) => one === level)
@@ -133,7 +144,11 @@ export function levelFor<Level extends string>(model: string, levels: readonly [
   return found
 }
 
-/** @throws UserError `bad-option` with what to install */
+/**
+ * Returns `programs` if they are installed.
+ *
+ * @throws UserError `bad-option` with installation instructions if `programs` is null
+ */
 export function required<T>(programs: T | null, remedy: string): T {
   if (programs === null) throw new UserError('bad-option', `the server is not installed; ${remedy}`)
   return programs

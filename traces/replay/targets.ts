@@ -1,4 +1,4 @@
-/** The real systems that traces can be replayed on, by name. */
+/** The registry of built-in replay targets. */
 import { UserError } from '../../checker/index.ts'
 import { requireOptions } from '../../core/history-options.ts'
 import { suggest } from '../../core/names.ts'
@@ -41,7 +41,11 @@ export const targets: readonly Target[] = [
   couchdbTarget,
 ]
 
-/** @throws UserError `bad-option` for one that there is not, and a level that it has not */
+/**
+ * Looks up a built-in target.
+ *
+ * @throws UserError `bad-option` if the name or level is unknown
+ */
 export function targetNamed(name: string, options: TargetOptions = {}): Target {
   requireOptions('targetNamed', options, targetOptionNames)
   const { level } = options

@@ -1,4 +1,4 @@
-/** Which versions of the systems have been tried: one table for the manual and for the headings of replays. */
+/** The tested versions of each system, used in the manual and in replay headings. */
 
 export type SystemName =
   | 'PostgreSQL'
@@ -33,7 +33,7 @@ export const triedVersions: Readonly<Record<SystemName, readonly string[]>> = {
   yjs: ['13.6'],
 }
 
-/** What a system is called in the heading of a replay: `PostgreSQL 15.18`, or `PostgreSQL 12.22 (untried version)`. */
+/** Formats a product name and version, such as `PostgreSQL 15.18` or `PostgreSQL 12.22 (untried version)`. */
 export function withVersion(system: SystemName, version: string): string {
   const isTried = version === '' || triedVersions[system].some((series) => `${version}.`.startsWith(`${series}.`))
   return `${system} ${version}${isTried ? '' : ' (untried version)'}`.trimEnd()

@@ -31,7 +31,7 @@ interface Server {
 
 const follower: Server = { role: 'follower', term: 0, votedFor: null, votes: [] }
 
-/** An election in which, with the bug, a node may vote twice. Network faults by budget. */
+/** A leader election with configurable network faults. With the bug `votes-twice`, two nodes can win. */
 export const election: Model = defineModel({
   name: 'election',
   about: 'Nodes elect a leader by majority',
@@ -83,7 +83,7 @@ export const election: Model = defineModel({
   }),
 })
 
-/** Counters that must not agree, a step property, named parts and a deadlock: one violation of each kind. */
+/** Counters that can produce each kind of violation: an invariant with named parts, a step property and a deadlock. */
 export const counters: Model = defineModel({
   name: 'counters',
   about: 'Counters that anyone may raise',
@@ -132,7 +132,7 @@ const shapes: readonly Json[] = [
 
 type Job = { kind: 'work'; size: number } | string
 
-/** Every kind of slot outside of a network: own mailboxes, single collections, a monitor, and cells of any shape. */
+/** Exercises every kind of non-network slot: per-process and shared collections, a custom accumulator, and cells of various shapes. */
 export const office: Model = defineModel({
   name: 'office',
   about: 'Clerks with trays, queues and books',

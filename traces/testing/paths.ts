@@ -1,4 +1,4 @@
-/** Traces for tests: by naming the steps, or by walking at random. */
+/** Builds traces for tests from explicit steps or random walks. */
 import pick from 'lodash/pick.js'
 import { type Json, type Model, type ProgramOptions, program, simulation, type TraceStep, type Transition } from '../../checker/index.ts'
 import { seeded } from '../../core/random.ts'
@@ -11,7 +11,7 @@ export interface PathOptions extends ProgramOptions {
 
 export type NamedStep = readonly [action: string, ...args: Json[]]
 
-/** The trace of the named steps: `['receive', 1, {...}]` is an action with its arguments. Its message is what is found at its end. */
+/** Builds a trace from steps such as `['receive', 1, {...}]`. Its message is that of the finding at its end, if there is one. */
 export function pathOf(model: Model, options: PathOptions, steps: readonly NamedStep[]): TraceDocument {
   const instance = program(model, { ...pick(options, ['constants', 'bugs', 'fairness']), properties: [options.property] })
   const sim = simulation(instance)
@@ -32,13 +32,13 @@ export function pathOf(model: Model, options: PathOptions, steps: readonly Named
   return pathDocument(instance, { strategy: 'bfs', seed: null, property, kind, message }, initial, taken)
 }
 
-/** A random walk that ends in the first violation of the property, or `null` if none comes. The same seed walks the same way. */
+/** Returns a seeded random walk that ends at the first violation of the property, or null if it finds none. */
 export function walkTo(model: Model, options: PathOptions, seed: number, stepsMax = 400): TraceDocument | null {
   const { steps, found } = walk(model, options, seed, stepsMax)
   return found ? { ...pathOf(model, options, steps), strategy: 'random', seed } : null
 }
 
-/** The steps of a random walk, up to the first violation of the property. */
+/** Returns the steps of a seeded random walk, which stops at the first violation of the property. */
 export function walk(
   model: Model,
   options: PathOptions,

@@ -1,4 +1,4 @@
-/** Small random models: counters that raise, lower and copy each other under guards, and a combination to avoid. */
+/** Generators of small random models, in which guarded rules increment, reset and copy counters. */
 import fc from 'fast-check'
 import { anyOf, cell, cells, defineModel, type Id, ids, type Model } from '../../checker/index.ts'
 
@@ -19,7 +19,7 @@ const rule: fc.Arbitrary<Rule> = fc.record({
   to: slot,
 })
 
-/** A model with a property `avoided`, which some states violate unless they cannot be reached. */
+/** Generates a model whose invariant `avoided` bounds the sum of two counters. It may or may not hold. */
 export const randomModel: fc.Arbitrary<Model> = fc
   .record({
     rules: fc.array(rule, { minLength: 2, maxLength: 7 }),
@@ -52,7 +52,10 @@ export const randomModel: fc.Arbitrary<Model> = fc
 /** The names of the actions of `randomActions`. */
 export const actionNames = ['a', 'b', 'c'] as const
 
-/** The same rules dealt out to three actions, by their numbers, and two initial states: a counter copied from itself takes `start`. */
+/**
+ * Generates a model with two initial states and its rules distributed round-robin over three actions. A rule that would copy a counter to
+ * itself copies `start` instead.
+ */
 export const randomActions: fc.Arbitrary<Model> = fc.array(rule, { minLength: 3, maxLength: 7 }).map((rules) =>
   defineModel({
     name: 'random-actions',

@@ -1,4 +1,4 @@
-/** Why an event is not explained: what the model allows where the log goes on otherwise, and how far off the event is. */
+/** Diagnoses the first unexplained event: lists the steps that the model allows at that point and how the event differs from them. */
 import type { Space } from '../../checker/engine/space.ts'
 import type { TraceStep } from '../../checker/index.ts'
 import { sortBy } from '../../core/collections.ts'
@@ -8,26 +8,27 @@ import type { LogEvent } from './log.ts'
 import type { Mismatch } from './pattern.ts'
 import type { ExplanationSearch } from './search.ts'
 
+/** The first event of a log that the model cannot explain. */
 export interface Failure {
   readonly event: LogEvent
-  /** Where it stands in its file; `null` if the events are of no file. */
+  /** The event's line number, or null if it was not read from a file. */
   readonly line: number | null
-  /** In how many states the model may be before it; hidden steps may have happened in some of them. */
+  /** The number of states that the model may be in before the event, including those reached by hidden steps. */
   readonly states: number
-  /** Whether its action, by its process and with its static argument, is enabled in none of them. */
+  /** True if the event's action, with its process and static argument, is disabled in all inspected states. */
   readonly isNeverEnabled: boolean
-  /** What can happen in some of these states: what the event could mean first, then its action elsewhere. */
+  /** Steps enabled in some of these states. Those that the event could refer to come first, then other instances of its action. */
   readonly allowed: readonly TraceStep[]
-  /** How much more there is than what `allowed` lists. */
+  /** The number of enabled steps omitted from `allowed`. */
   readonly more: number
-  /** What the event says, and what the model has instead, where that is not so; nearest first. */
+  /** The mismatches between the event and the candidate steps, closest first. */
   readonly differences: readonly Difference[]
 }
 
 export interface Difference extends Mismatch {
-  /** The step that the event could have been; `null` where the event tells of the state only. */
+  /** The candidate step, or null if the event only observes the state. */
   readonly step: TraceStep | null
-  /** `arguments`: no such step is allowed; `state`: it is, but leads to another state. */
+  /** `arguments` if the step's arguments do not match; `state` if they match but the resulting state does not. */
   readonly of: 'arguments' | 'state'
 }
 
@@ -67,9 +68,9 @@ export function failureAt(search: ExplanationSearch, space: Space, constraint: C
       else addStateMismatch(space.fire(position), step)
     }
   }
-  // What the event could mean comes first, then the same action elsewhere.
+  // List the steps that the event could refer to first, then other instances of its action.
   const inOrder = sortBy([...instances].map(stepOf), (step) => (step.action !== event.action ? 2 : constraint.isAnother(step) ? 1 : 0))
-  // A step with the right arguments is nearer than one with others.
+  // A state mismatch is closer than an argument mismatch.
   const nearest = [...differences.values()].sort((a, b) => Number(a.of === 'arguments') - Number(b.of === 'arguments'))
   return {
     event,

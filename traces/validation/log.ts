@@ -1,6 +1,6 @@
 /**
- * The log of a real run, as JSON lines: one event a line, in the order in which they happened, and perhaps a header that says of which
- * model. Blank lines and lines that begin with # mean nothing. An event says as much as is known; what it says is held against the model.
+ * Parses logs of real runs in JSON Lines format: an optional header, then one event per line in execution order. Blank lines and lines
+ * starting with # are ignored. Events may be partial; only the fields present are checked against the model.
  */
 import { z } from 'zod'
 import { type Json, UserError } from '../../checker/index.ts'
@@ -8,29 +8,31 @@ import { thrownText } from '../../core/errors.ts'
 import { suggest } from '../../core/names.ts'
 import { plainText } from '../../io/text-file.ts'
 
-/** What was seen of one step of a real run. */
+/** A partial observation of one step of a real run. */
 export interface LogEvent {
-  /** The action that happened; without one, the event tells of the state only. */
+  /** The action's name. If omitted, the event only observes the state. */
   readonly action?: string
-  /** Its first arguments, or some by name: `each` is the static one, `over` the one that the state offers. Objects may be partial. */
+  /**
+   * A prefix of the arguments, or arguments by name: `each` is the static one and `over` is drawn from the state. Objects may be partial.
+   */
   readonly args?: readonly Json[] | { readonly each?: Json; readonly over?: Json }
-  /** The node that acted; `null` for the environment. */
+  /** The process that acted, or null for the environment. */
   readonly process?: number | null
-  /** What was seen of the state afterwards: the path of a value, such as `server[0].role`, to the value, whose objects may be partial. */
+  /** Observed values after the step, keyed by path, such as `server[0].role`. Objects may be partial. */
   readonly state?: Readonly<Record<string, Json>>
-  /** Where it stands in its file, from 1. */
+  /** The 1-based line number in the log file. */
   readonly line?: number
 }
 
-/** What the first line may say about the whole log. */
+/** The optional first line of a log, which configures its validation. */
 export interface LogHeader {
-  /** The name of a model, or the path of its file from where the log lies. */
+  /** A model name, or the path of a model file relative to the log. */
   readonly model?: string
   readonly constants?: Readonly<Record<string, string | number | boolean>>
   readonly bugs?: readonly string[]
-  /** Actions that may happen without being logged; `*` stands for all. */
+  /** Actions that may occur without being logged. `*` means all actions. */
   readonly hidden?: readonly string[]
-  /** How many of those to try in a row. */
+  /** The maximum number of consecutive hidden steps. */
   readonly maxHidden?: number
 }
 
@@ -40,9 +42,10 @@ export interface Log {
 }
 
 /**
- * Reads a log.
- * @param where what to call it in errors, usually its file name
- * @throws UserError `bad-log`, with the line
+ * Parses a log.
+ *
+ * @param where The log's name in error messages, usually its file name.
+ * @throws UserError `bad-log` with the line number if the log is invalid
  */
 export function readLog(text: string, where: string): Log {
   let header: LogHeader | null = null
@@ -59,12 +62,12 @@ export function readLog(text: string, where: string): Log {
   return { header: header ?? {}, events }
 }
 
-/** @throws UserError `bad-log` where there is nothing to explain */
+/** @throws UserError `bad-log` if there are no events */
 export function requireEvents(events: readonly LogEvent[], where: string): void {
   if (events.length === 0) throw refuse(where, 'no events; write one per line, such as {"action": "timeout", "args": [0]}')
 }
 
-/** @throws UserError `bad-log` for a field that no event has */
+/** @throws UserError `bad-log` if the event has an unknown field */
 export function requireFields(event: object, place: string): void {
   const unknown = Object.keys(event).find((key) => key !== 'line' && !eventKeys.includes(key))
   if (unknown !== undefined) throw refuse(place, unknownText(unknown, eventKeys))

@@ -1,17 +1,20 @@
-/** What a log says of a value, held against the value: objects may leave fields out, lists are of the same length, and all else is equal. */
+/**
+ * Matches logged values against model values. An object pattern may omit fields, arrays must have the same length, and primitives must be
+ * equal.
+ */
 import type { Json } from '../../checker/index.ts'
 import { sameJson } from '../../core/json.ts'
 
-/** Where a value is not as the log says. */
+/** A difference between a logged value and the model's value. */
 export interface Mismatch {
-  /** From where the comparison began: `.message.term`, `[0]`; empty for the whole. */
+  /** The path to the difference, such as `.message.term` or `[0]`. Empty for the whole value. */
   readonly path: string
   readonly logged: Json
-  /** Absent where the model has no such value. */
+  /** Absent if the model has no value at this path. */
   readonly model?: Json
 }
 
-/** The first place where a value is not as the pattern says, or `null`. */
+/** Returns the first difference between a pattern and a value, or null if they match. */
 export function mismatch(pattern: Json, value: Json | undefined, path = ''): Mismatch | null {
   if (value === undefined) return { path, logged: pattern }
   if (Array.isArray(pattern)) {
@@ -27,13 +30,16 @@ export function mismatch(pattern: Json, value: Json | undefined, path = ''): Mis
   return sameJson(pattern, value) ? null : { path, logged: pattern, model: value }
 }
 
-/** The same of a set or bag, whose elements the log may have in any order. */
+/** Like `findMismatch`, for a set or bag whose elements may be logged in any order. */
 export function mismatchInAnyOrder(pattern: Json, value: Json | undefined, path: string): Mismatch | null {
   const found = mismatch(pattern, value, path)
   return found !== null && Array.isArray(pattern) && Array.isArray(value) && canPair(pattern, value) ? null : found
 }
 
-/** Whether each pattern can have an element of its own: a partial one may fit several (augmenting paths). */
+/**
+ * Tests for a perfect matching between patterns and elements, using augmenting paths. A greedy assignment would not suffice, because a
+ * partial pattern can match several elements.
+ */
 function canPair(patterns: readonly Json[], elements: readonly Json[]): boolean {
   const patternOf = new Map<number, number>()
   const pair = (pattern: number, tried: Set<number>): boolean =>
@@ -48,7 +54,7 @@ function canPair(patterns: readonly Json[], elements: readonly Json[]): boolean 
   return patterns.length === elements.length && patterns.every((_, i) => pair(i, new Set()))
 }
 
-/** The value at a path inside another one; `undefined` where there is none. */
+/** Returns the value at a path, or undefined if there is none. */
 export function valueAt(value: Json, path: readonly (string | number)[]): Json | undefined {
   let at: Json | undefined = value
   for (const key of path) {

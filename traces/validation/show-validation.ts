@@ -1,4 +1,4 @@
-/** What became of a validation, as text: what explains the log, or where it stops being explained and what the model has there instead. */
+/** Formats the result of `validate` for a terminal. */
 import { match } from 'ts-pattern'
 import type { Json, TraceStep } from '../../checker/index.ts'
 import { countBy } from '../../core/collections.ts'
@@ -12,15 +12,15 @@ import type { LogEvent } from './log.ts'
 import type { Validation } from './validate.ts'
 
 export interface ValidationTextOptions {
-  /** What to call the log; `log` by default. */
+  /** The log's name. Defaults to `log`. */
   readonly where?: string
-  /** Columns that the text may take; 80 by default. */
+  /** The maximum width in columns. Defaults to 80. */
   readonly width?: number
-  /** Whether to colour; the text says the same without. */
+  /** Whether to use ANSI colours. Defaults to false. */
   readonly colour?: boolean
 }
 
-/** The text, ready to print. */
+/** Returns the verdict and, if the log is not fully explained, the first unexplained event with the steps that the model allows instead. */
 export function showValidation(validation: Validation, options: ValidationTextOptions = {}): string {
   requireOptions('showValidation', options, { where: true, width: true, colour: true })
   const { where = 'log', width = 80, colour = false } = options
@@ -109,7 +109,7 @@ function valueText(value: Json): string {
   return literal(value, valueWidthMax)
 }
 
-/** An event as text: the action and its arguments, then what was seen of the state. */
+/** Formats an event's action and arguments, followed by its observed state. */
 function eventText(event: LogEvent): string {
   const seen = event.state === undefined ? '' : `→ ${literal(event.state as Json)}`
   return clip([actionText(event), seen].filter((part) => part !== '').join(' '), 200)

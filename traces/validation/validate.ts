@@ -1,8 +1,8 @@
 /**
- * Validates the log of a real run against a model: is there a path of the model that the log could have been written on? The answer is
- * such a path, or the longest part of the log that has one, the event after it, and what the model allows there.
+ * Trace validation: decides whether some path of a model could have produced the log of a real run. The result is either such a path, or
+ * the longest explainable prefix with a diagnosis of the next event.
  *
- * The boundary of the model is left aside: it keeps a search finite, and a real run is not bound by it. Constants do bind.
+ * The model's boundary is ignored, because it exists only to keep searches finite. Constants still apply.
  */
 import { Machine } from '../../checker/engine/machine.ts'
 import { Space } from '../../checker/engine/space.ts'
@@ -22,19 +22,22 @@ import type { LogEvent } from './log.ts'
 import { type ExplainingStep, ExplanationSearch, type SearchProgress } from './search.ts'
 
 export interface ValidateOptions extends Pick<ProgramOptions, 'constants' | 'bugs'> {
-  /** Actions that may happen without being logged, before each event; `*` stands for all. None by default. */
+  /** Actions that may occur before any event without being logged. `*` means all actions. Defaults to none. */
   readonly hidden?: readonly string[]
-  /** How many of those to try in a row; without a limit by default. Where more might have explained the log, the verdict is `inconclusive`. */
+  /**
+   * The maximum number of consecutive hidden steps. Unlimited by default. If more might have explained the log, the verdict is
+   * `inconclusive`.
+   */
   readonly maxHidden?: number
-  /** Limits, as of a check; `maxStates` counts the pairs of an event and a state. Reaching one makes the verdict `inconclusive`. */
+  /** The maximum number of (event, state) pairs. Reaching this or the time or memory limit makes the verdict `inconclusive`. */
   readonly maxStates?: number
   readonly timeMs?: number
   readonly memoryBytes?: number
-  /** Ends the search at the next progress report, as a limit does. */
+  /** Stops the search at the next progress report. */
   readonly signal?: AbortSignal
-  /** What to call the log in errors; `log` by default. */
+  /** The log's name in error messages. Defaults to `log`. */
   readonly where?: string
-  /** Which pairs to visit first: `deepest` (the default) are those that explain most. For measurements. */
+  /** The search order, for benchmarks. `deepest`, the default, extends the longest explained prefix first. */
   readonly order?: 'deepest' | 'shallowest'
 }
 
@@ -51,25 +54,26 @@ const validateOptionNames: OptionNames<ValidateOptions> = {
   order: true,
 }
 
+/** The result of `validate`. */
 export interface Validation {
   readonly model: string
   readonly constants: TraceDocument['constants']
   readonly bugs: readonly string[]
-  /** `explained` by `trace`; `impossible`: no path explains the log; `inconclusive`: a limit ended the search. */
+  /** `explained` if `trace` explains the log, `impossible` if no path does, and `inconclusive` if a limit ended the search. */
   readonly verdict: 'explained' | 'impossible' | 'inconclusive'
-  /** The limit that ended the search; `hidden` is that on hidden steps in a row. */
+  /** The limit that ended the search, if any. `hidden` refers to `maxHidden`. */
   readonly limit: Limit | 'hidden' | null
-  /** How many events there are. */
+  /** The number of events in the log. */
   readonly events: number
-  /** How many of them, from the first, some path explains. */
+  /** The length of the longest prefix that some path explains. */
   readonly explained: number
-  /** A path that explains these, ready to show and to save. */
+  /** A path that explains that prefix. */
   readonly trace: TraceDocument
-  /** For each of its steps, the event that it explains, from 0; `null` for a hidden one. */
+  /** For each step of `trace`, the index of the event that it explains, or null for a hidden step. */
   readonly stepEvents: readonly (number | null)[]
-  /** The first event that is not explained, and what the model has there instead; `null` where all are. */
+  /** The diagnosis of the first unexplained event, or null if all are explained. */
   readonly failure: Failure | null
-  /** Pairs of an event and a state that the search met. */
+  /** The number of (event, state) pairs found. */
   readonly pairs: number
   readonly seconds: number
   /** A complete sentence for each option that had no effect. */
@@ -77,14 +81,19 @@ export interface Validation {
 }
 
 /**
- * Validates a log.
- * @throws UserError where the model, the options or an event (an unknown action, argument or slot) are wrong
+ * Searches for a path of the model that explains the events of a log.
+ *
+ * @throws UserError if the model or options are invalid, or an event refers to an unknown action, argument or slot
+ * @example
+ * const { events } = readLog(readFileSync('run.jsonl', 'utf8'), 'run.jsonl')
+ * const validation = validate(model, events, { hidden: ['timeout'] })
+ * if (validation.verdict !== 'explained') console.log(showValidation(validation))
  */
 export function validate(model: Model, events: readonly LogEvent[], options: ValidateOptions = {}): Validation {
   return finish(validating(model, events, options))
 }
 
-/** The same, in slices: yields progress a few times a second. */
+/** Incremental version of `validate`, which yields progress a few times a second. */
 export function* validating(
   model: Model,
   events: readonly LogEvent[],
@@ -141,7 +150,7 @@ export function* validating(
   }
 }
 
-/** What a log says of a set is compared with all of it, not with one element after the other. */
+/** Disables the per-element representation of sets, because a logged set is compared with the whole value. */
 function withWholeSets(shape: StateShape): StateShape {
   const slots = shape.slots.map((flat) => {
     if (flat.slot.kind === 'cell') return flat

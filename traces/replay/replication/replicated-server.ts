@@ -1,22 +1,22 @@
-/** A primary or a replica of a real system, as a group of them is driven. Positions are places in a server's log, in its own unit. */
+/** The interface between `ReplicationGroup` and real primaries and replicas. Positions are log offsets in the system's own unit. */
 import type { Completed, OperationResult } from '../adapter.ts'
 
-/** How a system replicates, and who talks to whom. */
+/** The replication mode and client behaviour for a run. */
 export interface ReplicationSettings {
   readonly servers: number
-  /** How many replicas must have a write before it is acknowledged; 0: nobody waits. */
+  /** The number of replicas that must acknowledge a write before it completes. 0 means asynchronous replication. */
   readonly acks: number
-  /** What they must have done with it. */
+  /** Whether a replica acknowledges a write on receiving it or after applying it. */
   readonly acksAre: 'of receipt' | 'of execution'
-  /** A client that is told of too few acknowledgements takes its write for done. */
+  /** Whether a client treats a write as successful if it stops waiting with too few acknowledgements. */
   readonly ignoresTooFew: boolean
-  /** Replicas execute what they have received in a step of its own. */
+  /** Whether replicas apply received writes in a separate step. */
   readonly isRelayed: boolean
-  /** A read waits until so many replicas have what it has seen. */
+  /** Whether a read waits until `acks` replicas have the value that it read. */
   readonly readsWait: boolean
-  /** Reads go to the primary, wherever the trace has them. */
+  /** Whether all reads go to the primary, regardless of the trace. */
   readonly readsAtPrimary: boolean
-  /** Whoever is promoted, the old primary is stopped before. */
+  /** Whether the old primary is stopped before a replica is promoted. */
   readonly fencesOldPrimary: boolean
 }
 
@@ -24,55 +24,59 @@ export interface ReplicatedServer {
   readonly name: string
   readonly port: number
   readonly isUp: boolean
-  /** By the writes that it took as a primary, the end of its log right after each. */
+  /** The log position just after each write that this server accepted as primary, keyed by write ID. */
   readonly positions: ReadonlyMap<number, number>
-  /** Appends a value to the log: until the write is acknowledged, or the server says that it waits. */
+  /** Appends a value to the log. Resolves when the write completes or the server reports it as blocked. */
   write(actor: string, id: number): Promise<OperationResult>
-  /** The last value of the log, or `nothing`. */
+  /** Reads the last value in the log, or `emptyLogValue` if there is none. */
   read(actor: string): Promise<OperationResult>
-  /** What has become of the write for which the actor waits, by the word of the server. */
+  /** Returns the current outcome of the actor's blocked write. */
   answer(actor: string): Promise<OperationResult>
-  /** Ends the wait for acknowledgements, though there are too few. */
+  /** Ends the actor's wait for acknowledgements early. */
   giveUp(actor: string): Promise<OperationResult>
-  /** What it takes itself for. */
+  /** Returns the role that the server reports. */
   role(): Promise<'primary' | 'replica'>
-  /** All that it has executed. */
+  /** Returns the IDs of all applied writes, in order. */
   log(): Promise<readonly number[]>
-  /** Of a replica, up to where it has the log of its primary. */
+  /** Returns the position up to which this replica has received its primary's log. */
   received(): Promise<number>
-  /** Of a replica, up to where it could acknowledge now. */
+  /** Returns the position that this replica can currently acknowledge. */
   acknowledges(): Promise<number>
-  /** Of a primary, up to where it knows that a replica acknowledges. */
+  /** Returns the position up to which this primary has received acknowledgements from `replica`. */
   knownOf(replica: ReplicatedServer): Promise<number>
-  /** Executes all that it has received, where that is a step of its own. */
+  /** Applies all received writes, if that is a separate step. */
   execute(): Promise<void>
   promote(): Promise<void>
-  /** Comes to follow the primary that listens at the port, and has what that one has; it may have crashed. */
+  /**
+   * Becomes a replica of the primary on `port`, restarting if necessary, and waits until it has caught up. Returns the operations that this
+   * ended.
+   */
   follow(port: number): Promise<readonly Completed[]>
-  /** What becomes of the writes that waited. */
+  /** Kills the server and returns the outcomes of its blocked operations. */
   crash(): Promise<readonly Completed[]>
-  /** A primary again that nobody follows and that has nothing, as one that has just been started; where that is possible. */
+  /** Resets the server to an empty primary without restarting it, if the system supports that. */
   clear?(): Promise<void>
-  /** Ends its connections, and then the server. */
+  /** Closes its connections and stops the server. */
   close(): Promise<void>
 }
 
+/** Starts the servers of one replicated product. */
 export interface ReplicationSystem {
-  /** With its version, as soon as a server runs. */
+  /** The product name, which includes the version once a server has started. */
   readonly name: string
-  /** Old primaries can be made to follow new ones. */
+  /** Whether an old primary can become a replica of a new one. */
   readonly canDemote: boolean
-  /** Starts a primary, or a replica of the one that listens at the port, which has what that one has. */
+  /** Starts a primary if `follows` is null. Otherwise starts a replica of the server on that port and waits until it has caught up. */
   start(name: string, follows: number | null): Promise<ReplicatedServer>
 }
 
-/** What a read finds in a log that is empty. */
+/** The result of reading an empty log. */
 export const nothing = 'nothing'
 
 export function serverName(id: number): string {
   return `server ${id}`
 }
 
-/** What facts are called: what a server takes itself for, and the writes that it has. */
+/** Return the names of the facts that hold a server's role and its writes. */
 export const roleName = (server: string): string => `${server}: role`
 export const hasName = (server: string): string => `${server}: has`

@@ -1,4 +1,4 @@
-/** What the levels of the targets mean: how the trace replicates, or one of a system's own modes. */
+/** Derives replication settings from a trace and a target's level. */
 import { acksNeeded } from '../../../models/replication/shipping.ts'
 import type { ReplicationConstants } from '../../../models/replication/state.ts'
 import type { TraceDocument } from '../../document/format.ts'
@@ -6,7 +6,7 @@ import type { ReplicationSettings } from './replicated-server.ts'
 
 export const asInTheTrace = 'as in the trace'
 
-/** What a level changes; of the number of acknowledgements, `all`: as many as there are replicas. */
+/** The settings that a level overrides. `acks: 'all'` requires every replica. */
 export type ReplicationLevel = Partial<Omit<ReplicationSettings, 'servers' | 'acks'>> & { readonly acks?: number | 'all' }
 
 export function settingsOf(trace: TraceDocument, level: ReplicationLevel): ReplicationSettings {

@@ -1,6 +1,6 @@
 /**
- * A trace of the model of replication as a plan for a primary and replicas of a real system. A transaction appends its number to a log,
- * whose last entry is what readers see; what servers hold after each step is held against the model's state.
+ * Translates a trace of the `replication` model into steps on a real primary and its replicas. Each write appends its ID to a log, and a
+ * read returns the last entry. The servers' contents are compared with the model after every step.
  */
 import { type Json, type State, UserError } from '../../../checker/index.ts'
 import { programs } from '../../../models/replication/clients.ts'
@@ -13,16 +13,20 @@ import type { ExpectedFacts, OutcomePattern, PlannedStep, Scenario } from '../sc
 import { judgedProperties, judgeReplication, seenByClients } from './judge-replication.ts'
 import { hasName, nothing, roleName, serverName } from './replicated-server.ts'
 
-/** The part of the model's state that is read. */
+/** The fields of the model's state that planning uses. */
 interface ModelState {
   readonly servers: readonly ReplicationServer[]
   readonly clients: readonly { readonly answers: number; readonly waitsAt: number | null }[]
 }
 
-/** What the client has been told when too few replicas have its write. */
+/** The error code for a write that stopped waiting with too few acknowledgements. */
 export const tooFew = 'too few replicas'
 
-/** @throws UserError `bad-option` for a trace whose property cannot be judged from outside */
+/**
+ * Builds the scenario for a `replication` trace.
+ *
+ * @throws UserError `bad-option` if the property is not externally observable or the trace uses elections
+ */
 export function replicationPlan({ trace, states, simulation: sim }: Replay): Scenario {
   const { model, property, steps } = trace
   const constants = trace.constants as unknown as ReplicationConstants
@@ -45,7 +49,7 @@ export function replicationPlan({ trace, states, simulation: sim }: Replay): Sce
   const seen = states.map(modelState)
   const after = (i: number): ModelState => seen[i + 1] as ModelState
   const acknowledged: number[] = []
-  /** By server that has come to follow another one: what it has got with that, which the model ships later. */
+  /** For each demoted server, the writes copied by its initial sync. The model ships these in later steps. */
   const copied = new Map<number, readonly number[]>()
 
   const planned = ({ action, args }: (typeof steps)[number], i: number): PlannedStep => {
@@ -77,14 +81,14 @@ export function replicationPlan({ trace, states, simulation: sim }: Replay): Sce
     judge: (history) => judgeReplication(history, property),
   }
 
-  /** The client has gone on without an answer, since its server was stopped or told to follow. */
+  /** Tests whether a client has stopped waiting without an answer, because its server was stopped or demoted. */
   function hasGivenUp({ clients: states }: ModelState, client: number): boolean {
     const state = states[client]
     return state?.waitsAt === null && !steps.some(({ action, args }) => action === 'answer' && [args[0]].flat()[1] === client)
   }
 }
 
-/** Of servers that are up. A primary has what it shows, a replica all that it has received. */
+/** Returns the expected facts for running servers. A primary holds its applied writes, and a replica all that it has received. */
 function factsIn({ servers }: ModelState, copied: ReadonlyMap<number, readonly number[]>): ExpectedFacts {
   const known = servers.flatMap((server, i) => {
     const has = (server.role === 'primary' ? server.log : held(server)).map(({ id }) => id)
@@ -102,10 +106,10 @@ interface Taken {
   readonly step: RealStep
   readonly text: string
   readonly allowed: readonly OutcomePattern[]
-  /** The client waits after it. */
+  /** True if the client is blocked after this step. */
   readonly waits?: boolean
   readonly client?: number
-  /** The write that a client is told to be done. */
+  /** The ID of the write that this step acknowledges to its client. */
   readonly acknowledges?: number
 }
 
@@ -160,7 +164,10 @@ function stepOf(
   }
 }
 
-/** What servers show that keep the promise: what the primary shows, or has, or the last write that was acknowledged. Or the client learns the truth. */
+/**
+ * Returns the outcomes with which a stronger system would prevent the violation. An `answer` may fail with too few replicas. A read may
+ * return the primary's visible value, its latest write, or the latest acknowledged write.
+ */
 function refusalsOf(action: string, { servers }: ModelState, acknowledged: readonly number[]): readonly OutcomePattern[] {
   if (action === 'answer') return [{ kind: 'error', codes: [tooFew] }]
   if (action !== 'read') return []
@@ -168,7 +175,7 @@ function refusalsOf(action: string, { servers }: ModelState, acknowledged: reado
   return [shown(primary), held(primary).at(-1)?.value, acknowledged.at(-1)].map((value) => ({ kind: 'ok', value: value ?? nothing }))
 }
 
-/** Where the promise is about what servers hold, somebody looks in the end. */
+/** Plans final reads of the primaries' logs, for the properties that concern stored data. */
 function lastLooks(property: string, { servers }: ModelState, of: number, acknowledged: readonly number[]): readonly PlannedStep[] {
   const leaders = [...servers.keys()].filter((i) => servers[i]?.role === 'primary' && servers[i]?.isUp)
   const newest = Math.max(...servers.map(({ epoch }) => epoch))

@@ -1,4 +1,4 @@
-/** Replicas of a document in CouchDB, for traces of revisions. */
+/** The `couchdb` target, which replays traces of the `revision-tree` model. */
 import { openInWorkplace, refuseToKeep, required, requirePrivate, type Target } from '../target.ts'
 import { CouchServer, couchdbProgram, couchdbRemedy } from './couchdb.ts'
 import { CouchReplicas, couchdbLevels } from './couchdb-replicas.ts'

@@ -1,4 +1,4 @@
-/** A private CouchDB, and requests to it. */
+/** Starts a private CouchDB server and sends requests to it. */
 import { randomBytes } from 'node:crypto'
 import { realpathSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -26,7 +26,11 @@ export class CouchServer {
     this.#authorization = `Basic ${Buffer.from(`admin:${password}`).toString('base64')}`
   }
 
-  /** Without Erlang's distribution, which would listen on a port for the whole machine. @throws ServerError */
+  /**
+   * Starts a single-node server. Erlang distribution is disabled, because it would listen on a machine-wide port.
+   *
+   * @throws ServerError if the server does not start
+   */
   static async start(place: ServerSandbox, program: string): Promise<CouchServer> {
     const [port, backPort] = [await place.freePort(), await place.freePort()]
     const folder = place.makeFolder('couchdb')
@@ -58,7 +62,11 @@ export class CouchServer {
     return { status: response.status, body: (await response.json()) as Json }
   }
 
-  /** The answer to a request that the run itself needs. @throws Error with what the server says */
+  /**
+   * Sends a request that must succeed and returns the response body.
+   *
+   * @throws Error if the status is 400 or higher
+   */
   async ask(method: string, path: string, body?: Json): Promise<Json> {
     const answer = await this.request(method, path, body)
     if (answer.status >= 400) throw new Error(`CouchDB: ${method} ${path}: ${answer.status} ${JSON.stringify(answer.body)}`)

@@ -1,11 +1,11 @@
 /**
- * A link between two nodes as a proxy on the loopback interface: whoever would connect to the target connects here. What goes in each
- * direction passes, is held until it is released, or is dropped; a link that is cut resets its connections and refuses new ones. TCP
- * is a stream of bytes: what is held is not a message, but everything from some moment on, in order.
+ * A TCP proxy on the loopback interface that controls the link between two nodes. Traffic in each direction can be passed, held or dropped.
+ * Cutting the link resets its connections and refuses new ones. The proxy works on byte streams, so holding delays all later data in order,
+ * not individual messages.
  */
 import { connect, createServer, type Server, type Socket } from 'node:net'
 
-/** From the one who connects to the target, or from the target. */
+/** `there` is from the connecting node to the target, and `back` is the reverse. */
 export type Direction = 'there' | 'back'
 export type LinkMode = 'pass' | 'hold' | 'drop'
 
@@ -15,7 +15,7 @@ interface Connection {
 }
 
 export class Link {
-  /** How many bytes have come through, and how many are held, in each direction. */
+  /** The number of bytes passed so far in each direction. `held` counts those currently buffered. */
   readonly passed: Record<Direction, number> = { there: 0, back: 0 }
   readonly held: Record<Direction, number> = { there: 0, back: 0 }
   readonly #target: number
@@ -24,13 +24,13 @@ export class Link {
   readonly #server: Server
   #isCut = false
 
-  /** @param target the port that is connected to */
+  /** @param target The port to forward connections to. */
   constructor(target: number) {
     this.#target = target
     this.#server = createServer((from) => this.#accept(from))
   }
 
-  /** @returns the port to connect to instead of the target */
+  /** Starts listening and returns the port to use in place of the target's. */
   listen(port = 0): Promise<number> {
     return new Promise((resolve, reject) => {
       this.#server.once('error', reject)
@@ -41,7 +41,7 @@ export class Link {
     })
   }
 
-  /** What was held goes on as soon as the mode is another one: it passes, or is lost. */
+  /** Sets the mode of one direction. Switching to `pass` flushes held data, and switching to `drop` discards it. */
   set(direction: Direction, mode: LinkMode): void {
     this.#modes[direction] = mode
     if (mode === 'hold') return
@@ -104,7 +104,7 @@ export class Link {
   }
 }
 
-/** Node leaves a handle open that is reset while it says its own farewell. */
+/** Resets a connection. A socket that is already shutting down is destroyed instead, because resetting it would leak a Node handle. */
 function reset(socket: Socket): void {
   if (socket.writableEnded) socket.destroy()
   else socket.resetAndDestroy()

@@ -1,10 +1,10 @@
-/** The links between the nodes of a cluster, as proxies: what goes from one node to another passes, is held, or the two are cut off. */
+/** A full mesh of `Link` proxies between the nodes of a cluster, for delaying traffic and creating partitions. */
 import { type Direction, Link, type LinkMode } from './link.ts'
 
 export class LinkProxies {
-  /** By who connects and who is connected to: a proxy for each port that nodes connect to each other on. */
+  /** Indexed by connecting node, target node and the target's port index. */
   readonly #links: readonly (readonly (readonly Link[])[])[]
-  /** The ports to connect to, in the same order. */
+  /** The proxies' listening ports, indexed like `#links`. */
   readonly #ports: readonly (readonly (readonly number[])[])[]
   readonly #cut = new Set<string>()
 
@@ -13,26 +13,28 @@ export class LinkProxies {
     this.#ports = ports
   }
 
-  /** @param targets the ports that each node listens on for the others */
+  /** @param targets The peer ports of each node. */
   static async between(targets: readonly (readonly number[])[]): Promise<LinkProxies> {
     const links = targets.map(() => targets.map((ports) => ports.map((port) => new Link(port))))
     const ports = await Promise.all(links.map((row) => Promise.all(row.map((pair) => Promise.all(pair.map((link) => link.listen()))))))
     return new LinkProxies(links, ports)
   }
 
-  /** The same links, where the nodes are numbered otherwise: `order` has for each new number the old one. */
+  /** Returns a view of the same links in which node `i` is the former node `order[i]`. */
   renumbered(order: readonly number[]): LinkProxies {
     const of = <T>(table: readonly (readonly (readonly T[])[])[]): readonly (readonly (readonly T[])[])[] =>
       order.map((from) => order.map((to) => table[from]?.[to] ?? []))
     return new LinkProxies(of(this.#links), of(this.#ports))
   }
 
-  /** Where one node has to connect to instead of the `at`-th port of another. */
+  /** Returns the port that `from` must use to reach port number `at` in the port list of `to`. */
   port(from: number, to: number, at = 0): number {
     return this.#ports[from]?.[to]?.[at] ?? 0
   }
 
-  /** What goes from one node to another; whoever of the two has connected to the other. Two that were cut off can connect again. */
+  /**
+   * Sets the mode for traffic from one node to another, regardless of which of them opened the connection. Also heals a cut between them.
+   */
   set(from: number, to: number, mode: LinkMode): void {
     if (this.isCut(from, to)) {
       for (const pair of [`${from} ${to}`, `${to} ${from}`]) this.#cut.delete(pair)
@@ -41,12 +43,12 @@ export class LinkProxies {
     for (const [link, direction] of this.#between(from, to)) link.set(direction, mode)
   }
 
-  /** How many bytes have come from one node towards another, whether they went through or are held. */
+  /** Returns the number of bytes sent from one node to another, including held bytes. */
   carried(from: number, to: number): number {
     return this.#between(from, to).reduce((sum, [link, direction]) => sum + link.passed[direction] + link.held[direction], 0)
   }
 
-  /** Resets the connections between two nodes, and refuses new ones. */
+  /** Resets the connections between two nodes and refuses new ones. */
   cut(a: number, b: number): void {
     this.#cut.add(`${a} ${b}`).add(`${b} ${a}`)
     for (const [link] of this.#between(a, b)) link.cut()
@@ -56,7 +58,7 @@ export class LinkProxies {
     return this.#cut.has(`${a} ${b}`)
   }
 
-  /** Every link passes again. */
+  /** Heals all cuts and sets every link to `pass`. */
   mend(): void {
     this.#cut.clear()
     for (const link of this.#links.flat(2)) {

@@ -1,4 +1,4 @@
-/** Ports of the loopback interface for private servers. */
+/** Reserves loopback ports for private servers. */
 import { randomInt } from 'node:crypto'
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
@@ -11,15 +11,12 @@ export interface ReservedPort {
 
 const host = '127.0.0.1'
 
-/**
- * Below the ports that systems give to outgoing connections and to whoever asks for any: between the choice and the start of a server, one of
- * those could take it.
- */
+/** This range is below the ephemeral ports, which the OS could assign to another socket before the server starts. */
 const [portsFrom, portsTo] = [20_000, 32_000] as const
 
 /**
- * A TCP port that nobody listens on. It looks free while its server starts, or is down after a crash, so the UDP port of the same number is held
- * as a lock: other processes that reserve ports see it, and it ends with this process.
+ * Reserves a free TCP port. The port looks free while its server is starting or has crashed, so the UDP port with the same number is held
+ * as a lock. The lock is visible to other Counterpoint processes and is released when this process exits.
  */
 export async function reservePort(): Promise<ReservedPort> {
   for (;;) {

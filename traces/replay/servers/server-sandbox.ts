@@ -1,4 +1,4 @@
-/** Where private servers live: a temporary folder, the processes in it, and the promise that nothing of either is left behind. */
+/** Runs private servers in a temporary directory, and guarantees that their processes and files are cleaned up. */
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { chmodSync, chownSync, closeSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
@@ -12,33 +12,37 @@ import { Guard } from '../../../io/reaper.ts'
 import { type ReservedPort, reservePort } from './ports.ts'
 
 export interface ServerOptions {
-  /** What it is called in messages. */
+  /** The server's name in messages and in its log file's name. */
   readonly name: string
   readonly command: string
   readonly args: readonly string[]
-  /** Where it runs; the folder of the workplace, unless told. */
+  /** The working directory. Defaults to the sandbox's directory. */
   readonly folder?: string
   readonly env?: Readonly<Record<string, string>>
   readonly owner?: Owner | null
-  /** Where the server notes a segment of shared memory that outlives it when it is killed, as PostgreSQL does in `postmaster.pid`. */
+  /** A file that identifies a shared memory segment to remove after the server is killed, such as PostgreSQL's `postmaster.pid`. */
   readonly segmentNote?: string
-  /** Asked again and again until it is true. */
+  /** Polled until it returns true. A rejection counts as false. */
   readonly isReady: () => Promise<boolean>
-  /** How long that may take, in milliseconds. */
+  /** The startup timeout. Defaults to two minutes. */
   readonly readyWithinMs?: number
 }
 
-/** A database server, and the port of the loopback interface where it listens. */
+/** A running database server and its loopback port. */
 export interface DatabaseServer {
   readonly port: number
   readonly server: PrivateServer
 }
 
-/** A server that could not be started, with what it said. */
+/** A private server failed to start or to reach a required state. */
 export class ServerError extends Error {
   override readonly name = 'ServerError'
 }
 
+/**
+ * Owns a temporary directory, reserved ports and server processes. All processes and files are registered with a `Guard`, which removes
+ * them if this process dies before calling `close`.
+ */
 export class ServerSandbox {
   readonly folder: string
   readonly #guard: Guard
@@ -54,7 +58,7 @@ export class ServerSandbox {
     chmodSync(this.folder, 0o755)
   }
 
-  /** A folder of its own for one server. */
+  /** Creates a subdirectory for one server, owned by `owner` if given, and returns its path. */
   makeFolder(name: string, owner: Owner | null = null): string {
     const folder = join(this.folder, name)
     mkdirSync(folder, { recursive: true, mode: 0o700 })
@@ -62,14 +66,18 @@ export class ServerSandbox {
     return folder
   }
 
-  /** A port of the loopback interface that nobody listens on, and that no workplace hands out again until this one is closed. */
+  /** Returns a free loopback port, which stays reserved until this sandbox is closed. */
   async freePort(): Promise<number> {
     const reserved = await reservePort()
     this.#ports.add(reserved)
     return reserved.port
   }
 
-  /** @throws ServerError if it ends, or is not ready in time */
+  /**
+   * Starts a server and waits until it is ready.
+   *
+   * @throws ServerError if it exits or is not ready in time
+   */
   async start(options: ServerOptions): Promise<PrivateServer> {
     const server = new PrivateServer(options, this)
     this.#servers.add(server)
@@ -86,18 +94,19 @@ export class ServerSandbox {
     return server
   }
 
-  /** Stops what runs and removes everything, unless the folder is to be kept. */
+  /** Kills all servers and releases the ports. Removes the directory unless `keep` is set. */
   async close({ keep = false }: { readonly keep?: boolean } = {}): Promise<void> {
     await Promise.all([...this.#servers].map((server) => server.kill()))
     for (const reserved of this.#ports) reserved.release()
     this.#ports.clear()
     if (keep) this.#guard.release('folder', this.folder)
     await this.#guard.end()
-    // Whatever the guard could not do is an error here.
+    // Remove the directory here too, so that a failure to do so is reported.
     if (!keep) rmSync(this.folder, { recursive: true, force: true, maxRetries: 5, retryDelay: 50 })
   }
 }
 
+/** A server process in its own process group, with its output in a log file. Create it with `ServerSandbox.start`. */
 export class PrivateServer {
   readonly pid: number
   readonly ended: Promise<void>
@@ -115,7 +124,7 @@ export class PrivateServer {
       cwd: folder,
       env: { ...process.env, ...env },
       stdio: ['pipe', log, log],
-      // A group of its own, so that Ctrl-C does not reach it before the run has ended in order.
+      // Use a separate process group so that Ctrl-C does not kill the server before an orderly teardown.
       detached: true,
       ...(owner ?? {}),
     })
@@ -129,16 +138,19 @@ export class PrivateServer {
       this.#child.once('exit', end)
       this.#child.once('error', end)
     })
-    // It may be gone before it is told to begin.
+    // Ignore EPIPE if the shell exits before `begin` is called.
     this.#child.stdin?.on('error', () => {})
   }
 
-  /** Until then there is only a shell that waits, and ends with this process: nothing runs that the guard does not know. */
+  /**
+   * Lets the waiting shell exec the server. The delay allows the PID to be registered for cleanup first; the shell exits if this process
+   * dies before then.
+   */
   begin(): void {
     this.#child.stdin?.end('\n')
   }
 
-  /** The last lines that it has printed, without the stack of an error, which would crowd out its message. */
+  /** The last five lines of output, excluding stack frames, which would crowd out the error message. */
   get said(): string {
     const lines = readFileSync(this.#log, 'utf8').trimEnd().split('\n')
     return lines
@@ -157,7 +169,7 @@ export class PrivateServer {
     }
   }
 
-  /** A pause of the process: what others send it waits in the kernel. */
+  /** Suspends the process. Incoming data is buffered by the kernel. */
   pause(): void {
     this.#signal('SIGSTOP')
   }
@@ -166,7 +178,7 @@ export class PrivateServer {
     this.#signal('SIGCONT')
   }
 
-  /** A crash of the process: nothing is flushed, but what it has written to files is there. */
+  /** Simulates a crash with SIGKILL. Data already written to files survives. */
   async kill(): Promise<void> {
     if (this.#hasEnded) return
     this.#signal('SIGKILL')
@@ -178,10 +190,10 @@ export class PrivateServer {
     try {
       process.kill(-this.pid, signal)
     } catch {
-      // It has just ended by itself.
+      // The process has already exited.
     }
   }
 }
 
-/** Becomes the program once it is told to; where nobody is left to tell it, it ends. */
+/** A shell script that waits for a line on stdin and then execs its arguments. It exits if stdin closes first. */
 const held = 'read -r _ && exec "$@" < /dev/null'

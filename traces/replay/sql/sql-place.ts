@@ -1,8 +1,8 @@
 /**
  * The scratch schema of a run (in MySQL, a database) and its two tables.
  *
- * The server may be a user's, behind a pooler that gives every transaction another connection. So every table name is qualified with the
- * schema, no statement depends on session state, and only objects whose creation succeeded in this run are dropped.
+ * The server may be the user's, behind a pooler that assigns each transaction a different connection. Therefore every table name is
+ * qualified, no statement depends on session state, and only objects that this run successfully created are dropped.
  */
 import type { SqlSessions } from './sql-sessions.ts'
 
@@ -36,7 +36,7 @@ export interface Dialect {
 export interface SqlPlace {
   readonly dialect: Dialect
   readonly tables: SqlTables
-  /** For messages: `schema counterpoint_1`. */
+  /** A description for messages, such as `schema counterpoint_1`. */
   readonly where: string
   /** Creates the schema and its tables. Call `remove` even if this fails. */
   prepare(): Promise<SqlSessions>
@@ -65,7 +65,7 @@ export function sqlPlace({ dialect, kind, name, connect, verify }: PlaceOptions)
   const tables: SqlTables = { item: `${name}.item`, rows: `${name}.rows_p` }
   const where = `${kind} ${name}`
   const insertItems = `insert into ${tables.item} (k, v) values ('x', 0), ('y', 0)`
-  /** In the order of creation: `schema s`, `table s.item`. */
+  /** The objects created so far, in order, such as `schema s` and `table s.item`. */
   const created: string[] = []
   return {
     dialect,

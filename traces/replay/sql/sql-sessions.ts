@@ -10,7 +10,7 @@ export type SqlRows = readonly (readonly Json[])[]
 
 /** A client connection, which runs one statement at a time. */
 export interface SqlConnection {
-  /** The process or thread ID from the handshake. A pooler makes one up. */
+  /** The process or thread ID from the handshake. A pooler may report a fake one. */
   readonly id: number
   /** Never rejects. The value of a successful statement is its rows. */
   run(statement: string): Promise<OperationResult>
@@ -18,23 +18,24 @@ export interface SqlConnection {
   close(): Promise<void>
 }
 
-/** What sessions need from a database. */
+/** The database-specific operations that `SqlSessions` needs. */
 export interface SqlServer {
   connect(): Promise<SqlConnection>
   /**
-   * What the statement on a server connection is waiting for. `null` if it is not waiting, or if the wait will end by itself, as in a
-   * deadlock.
-   * @param actors by the ID of their server connection
+   * Describes the lock or resource that a connection's statement is waiting for. Returns null if it is not waiting, or if the wait will
+   * resolve without further steps, as in a deadlock.
+   *
+   * @param actors Actor names, keyed by server connection ID.
    */
   waitsFor(id: number, actors: ReadonlyMap<number, string>): Promise<string | null>
-  /** Runs a statement on the monitoring connection, in a transaction of its own at read committed. */
+  /** Runs a statement on the monitoring connection, in a separate read committed transaction. */
   ask(statement: string): Promise<SqlRows>
   close(): Promise<void>
 }
 
 interface Session {
   readonly connection: SqlConnection
-  /** The server connection that runs its statements; `null` while a transaction is starting. */
+  /** The ID of the server connection that runs its statements. Null while a transaction is starting. */
   id: number | null
   /** The statement that is running, or whose outcome has not been reported yet. */
   open: Statement | null
@@ -53,15 +54,16 @@ export class SqlSessions {
   readonly #sessions = new Map<string, Session>()
   readonly #actors = new Map<number, string>()
 
-  /** @param timeoutMs for each response, unless the server reports that the statement is blocked */
+  /** @param timeoutMs The timeout for each response, unless the server reports that the statement is blocked. */
   constructor(server: SqlServer, timeoutMs: number) {
     this.#server = server
     this.#timeoutMs = timeoutMs
   }
 
   /**
-   * Starts a transaction. A pooler assigns the server connection only now, and keeps it until the transaction ends.
-   * @param statement returns the ID of the server connection
+   * Starts a transaction. A pooler assigns the server connection at this point, for the duration of the transaction.
+   *
+   * @param statement SQL that begins the transaction and selects the server connection's ID.
    */
   async begin(actor: string, statement: string): Promise<StepResult> {
     const session = await this.#session(actor)
@@ -96,13 +98,13 @@ export class SqlSessions {
     return { outcome, completed: await this.#completed(actor) }
   }
 
-  /** The current outcome of an actor's blocked statement. */
+  /** Returns the current outcome of an actor's blocked statement. */
   settle(actor: string): Promise<OperationResult> {
     this.waiting(actor)
     return this.#settle(this.#sessions.get(actor) as Session)
   }
 
-  /** After a crash of the server: the outcomes of the statements that were blocked. */
+  /** Returns the outcomes of the blocked statements after a server crash. */
   async lost(): Promise<readonly Completed[]> {
     const completed: Completed[] = []
     for (const [actor, { open }] of this.#sessions) if (open !== null) completed.push({ actor, outcome: await open.ended })
@@ -110,7 +112,7 @@ export class SqlSessions {
     return completed
   }
 
-  /** See {@link SqlServer.ask}. */
+  /** Runs a statement on the monitoring connection, in a separate read committed transaction, with a timeout. */
   ask(statement: string): Promise<SqlRows> {
     return this.#bounded(this.#server.ask(statement))
   }
@@ -131,14 +133,14 @@ export class SqlSessions {
     await Promise.all([...connections, this.#server].map((one) => one.close()))
   }
 
-  /** The server connection of an actor whose statement is still running. */
+  /** Returns the server connection ID of an actor's running statement. Throws if it has none. */
   protected waiting(actor: string): number {
     const session = this.#sessions.get(actor)
     if (session?.open == null || session.id === null) throw new Error(`${actor} waits for nothing`)
     return session.id
   }
 
-  /** The statements of other actors that are no longer blocked. */
+  /** Collects the outcomes of other actors' statements that are no longer blocked. */
   async #completed(actor: string): Promise<Completed[]> {
     const completed: Completed[] = []
     for (const [other, session] of this.#sessions) {

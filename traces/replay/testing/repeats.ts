@@ -1,2 +1,2 @@
-/** How often a scenario on a real system runs again after it has passed, for `repeats` of a test: CI runs each ten times in a row. */
+/** The `repeats` option for tests on real systems: the number of extra runs after the first, from REPLAY_RUNS. */
 export const repeats: number = Math.max(1, Number(process.env['REPLAY_RUNS'] ?? '1')) - 1

@@ -1,4 +1,4 @@
-/** Helpers for tests that pass a server of their own as --target. */
+/** Helpers for tests that start a server themselves and pass it as --target. */
 import { check, type Model } from '../../../checker/index.ts'
 import { chubby, transactions } from '../../../models/index.ts'
 import { type Replay, replay } from '../../document/replay.ts'

@@ -1,11 +1,11 @@
-/** What has been committed of each key: what a database says of it, and what the model's state says that it is. */
+/** The keys of the `transactions` model and the facts that hold their committed values. */
 import type { State } from '../../../checker/index.ts'
 import type { Version, VersionsByKey } from '../../../models/transactions/database.ts'
 import type { Replay } from '../../document/replay.ts'
 import type { ExpectedFact, ExpectedFacts } from '../scenario.ts'
 import { valueOf } from './requests.ts'
 
-/** Items are always there; rows come. */
+/** Items exist from the start, whereas rows are inserted by transactions. */
 const items: readonly (keyof VersionsByKey)[] = ['x', 'y']
 const rows: readonly (keyof VersionsByKey)[] = ['p', 'q']
 
@@ -15,12 +15,16 @@ export function isRow(key: string): boolean {
   return rows.some((row) => row === key)
 }
 
-/** What the fact is called; it is a number, or null for a row that is not there. */
+/** Returns the name of the fact that holds a key's committed value, which is null for a missing row. */
 export function committedName(key: string): string {
   return `${key}: committed`
 }
 
-/** @param correct the states of the model without its bugs, where the trace has any */
+/**
+ * Returns the expected committed values in the state `after`.
+ *
+ * @param correct The corresponding states of the model without bugs. Empty if the trace has no bugs.
+ */
 export function committedIn({ simulation }: Replay, after: State, correct: readonly State[]): ExpectedFacts {
   const valueIn = (state: State, key: keyof VersionsByKey): number | null => {
     const record = simulation.record(state)

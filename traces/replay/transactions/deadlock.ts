@@ -1,6 +1,6 @@
 /**
- * A trace that ends where transactions wait for each other, as a plan for a database: they ask for what the others hold, and the server
- * aborts one of them, whichever, so that the others go on.
+ * Extends the plan of a trace that ends in a deadlock. Each transaction in the cycle issues its blocking request, and the server is
+ * expected to abort any one of them so that the others can commit.
  */
 import type { State } from '../../../checker/index.ts'
 import type { HistoryEvent, Value } from '../../../properties/index.ts'
@@ -8,12 +8,12 @@ import type { Replay } from '../../document/replay.ts'
 import type { HistoryFinding, OutcomePattern, PlannedStep, Scenario } from '../scenario.ts'
 import { actorOf, answerIn, nextOf, planned } from './requests.ts'
 
-/** What a server says to the victim: PostgreSQL, MariaDB. */
+/** The deadlock error codes of PostgreSQL and MariaDB. */
 const deadlockCodes = ['40P01', '1213']
-/** PostgreSQL refuses to commit what an error has ended; in MariaDB, nothing is left then to commit. */
+/** PostgreSQL rejects the victim's COMMIT. In MariaDB it succeeds, with nothing to commit. */
 const endedCodes = ['25P02']
 
-/** @param scenario the plan of the trace itself */
+/** @param scenario The plan for the trace's own steps. */
 export function deadlockPlan(replayed: Replay, scenario: Scenario): Scenario {
   const { trace, states, simulation } = replayed
   const last = states.at(-1) as State
@@ -21,7 +21,7 @@ export function deadlockPlan(replayed: Replay, scenario: Scenario): Scenario {
   const of = trace.steps.length
   const asked = victims.map((t, i): PlannedStep => {
     const ends = endsOf(replayed, last, t, victims)
-    // The last one closes the cycle.
+    // The last request closes the cycle.
     return { ...planned(nextOf(replayed, last, t), t, of), allowed: i + 1 < victims.length ? [{ kind: 'blocked' }] : ends, later: ends }
   })
   const commits = victims.map(
@@ -33,7 +33,10 @@ export function deadlockPlan(replayed: Replay, scenario: Scenario): Scenario {
   return { ...scenario, steps: [...scenario.steps, ...asked, ...commits], judge: (history) => judged(history, victims.map(actorOf)) }
 }
 
-/** Either it goes on without another one, who is the victim, or it is the victim. */
+/**
+ * Returns the possible final outcomes of a request by transaction `t`: it succeeds after another transaction is aborted, or `t` is the
+ * victim.
+ */
 function endsOf(replayed: Replay, last: State, t: number, victims: readonly number[]): readonly OutcomePattern[] {
   const { simulation } = replayed
   const request = nextOf(replayed, last, t)
@@ -46,7 +49,7 @@ function endsOf(replayed: Replay, last: State, t: number, victims: readonly numb
   return [...goesOn, { kind: 'error', codes: deadlockCodes }]
 }
 
-/** Whether exactly one was aborted, and all others committed. */
+/** Confirms the deadlock if exactly one transaction aborted and all others committed. */
 function judged(history: readonly HistoryEvent<Value>[], actors: readonly string[]): HistoryFinding {
   const ended = (type: HistoryEvent['type']): readonly string[] =>
     actors.filter((actor) => history.some((event) => event.process === actor && event.type === type))

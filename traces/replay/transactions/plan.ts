@@ -1,6 +1,6 @@
 /**
- * A trace of the model of transactions as a plan for a database: each transaction on a connection of its own, step by step in the order of
- * the trace. What a read returns is known from the model's state: the version that it saw stands for the value that its writer wrote.
+ * Translates a trace of the `transactions` model into database operations, in trace order, with one connection per transaction. The
+ * expected result of a read is the value written by the version that the model read.
  */
 import { type State, UserError } from '../../../checker/index.ts'
 import { transactions } from '../../../models/index.ts'
@@ -14,21 +14,23 @@ import { transactionHistory } from './history.ts'
 import { actorOf, answerIn, isAborted, nextOf, planned, type SqlRequest } from './requests.ts'
 
 /**
- * @param level that of which our own oracle is asked what the clients saw
- * @throws UserError `bad-option` for a step that clients do not take, such as the abort of one of those in a deadlock
+ * Builds the scenario for a `transactions` trace.
+ *
+ * @param level The isolation level that the observed history is checked against.
+ * @throws UserError `bad-option` if the trace has a step that no client can perform, such as aborting a deadlock victim
  */
 export function transactionsPlan(replayed: Replay, level: IsolationLevel = levelOf(replayed)): Scenario {
   const { trace, states } = replayed
-  // Without bugs, what a trace of a weak control shows is no mistake.
+  // Without bugs, the trace's anomaly is legitimate for its concurrency control, so there is no correct model to compare with.
   const correct = trace.bugs.length > 0 ? correctStates(transactions, replayed) : []
   const limited = trace.steps.flatMap(({ action, args }) => (action === 'timeOut' ? [args[0] as number] : []))
   const scenario: Scenario = {
     name: `${trace.property} of ${trace.model}`,
     steps: trace.steps.flatMap(({ action, args }, i): readonly PlannedStep[] => {
-      // A walk comes to what transactions wait for without their having asked.
+      // In a walk, the model can break a deadlock among requests that have not been sent to the database.
       if (trace.kind === 'path' && action === 'breakDeadlock')
         throw new UserError('bad-option', `a step of transactions that is not a statement of any of them: ${action}`)
-      // A cursor that leaves a row tells the database nothing.
+      // Moving a cursor off a row needs no statement.
       if (action === 'move') return []
       const t = args[0] as number
       const [before, after] = [states[i], states[i + 1]] as [State, State]
@@ -37,7 +39,7 @@ export function transactionsPlan(replayed: Replay, level: IsolationLevel = level
       const request = nextOf(replayed, before, t)
       if (action === 'timeOut') return timedOut(request, t, i + 1)
       const refusals = (correct[i] ?? []).map((state) => answerIn(replayed, before, state, t, request))
-      // A walk must come to the aborts of the model, too; a trace of a violation may do without.
+      // A walk must reproduce the model's aborts too. A counterexample does not depend on them.
       const isError = trace.kind === 'path' && isAborted(replayed, after, t, request)
       const allowed: OutcomePattern = isError ? { kind: 'error' } : answerIn(replayed, before, after, t, request)
       return [{ ...planned(request, t, i + 1), allowed: [allowed], refusals, facts }]
@@ -54,10 +56,10 @@ function limitedWaits(t: number, of: number): PlannedStep {
   return { ...planned({ is: 'limitWaits', key: null }, t, of), text: `${actorOf(t)}: limits its waits` }
 }
 
-/** What a server says when somebody has waited for a lock for too long: MariaDB, PostgreSQL. */
+/** The lock timeout error codes of MariaDB and PostgreSQL. */
 const timeoutCodes = ['1205', '55P03']
 
-/** Somebody asks for what another one holds, and waits for it until the server ends the statement. */
+/** Plans a request that blocks on a lock, followed by its timeout. */
 function timedOut(request: SqlRequest, t: number, of: number): readonly PlannedStep[] {
   const actor = actorOf(t)
   return [
@@ -71,7 +73,10 @@ function timedOut(request: SqlRequest, t: number, of: number): readonly PlannedS
   ]
 }
 
-/** The level that the model has been asked about; of the phenomena, the weakest one that excludes them, as far as clients can tell. */
+/**
+ * Returns the isolation level that the trace was checked against. For the OTV phenomenon, returns the weakest client-observable level that
+ * forbids it.
+ */
 function levelOf({ trace: { constants, property } }: Replay): IsolationLevel {
   const { judge } = constants
   if (property === 'OTV') return 'monotonic-atomic-view'

@@ -1,20 +1,20 @@
-/** What transactions ask of a database, as steps of a plan, and what the model's state says that comes of it. */
+/** Converts transaction requests to planned steps, and derives their expected results from the model's state. */
 import type { State } from '../../../checker/index.ts'
 import { type TransactionProgram, torn, type WorkloadTextName, workloads, writesFrom } from '../../../models/transactions/workloads.ts'
 import type { Replay } from '../../document/replay.ts'
 import type { OutcomePattern, PlannedStep } from '../scenario.ts'
 
-/** What adapters of databases understand: the argument of `write` and `update` is a key and a value. */
+/** The operations of a database adapter. `write` and `update` take `[key, value]`. */
 export type DatabaseOperation = 'begin' | 'limitWaits' | 'read' | 'fetch' | 'readRows' | 'write' | 'update' | 'commit' | 'rollback'
 
 export interface SqlRequest {
   readonly is: DatabaseOperation
   readonly key: string | null
-  /** It writes a key that the transaction is to write again. */
+  /** True for an intermediate write, which the same transaction later overwrites. */
   readonly isDraft?: boolean
 }
 
-/** The part of the model's state that tells what a step returned. */
+/** The fields of a model transaction that determine a step's result. */
 interface TransactionState {
   readonly status: 'ready' | 'running' | 'committed' | 'aborted'
   readonly done: number
@@ -22,7 +22,7 @@ interface TransactionState {
 }
 
 interface Seen {
-  /** The step of its program. */
+  /** The index of the read in the transaction's program. */
   readonly step: number
   readonly key: string
   readonly version: number | null
@@ -33,7 +33,7 @@ export function actorOf(t: number): string {
   return `T${t + 1}`
 }
 
-/** A request of which anything may come, as long as it is granted. */
+/** Plans a request by transaction `t` that is expected to succeed with any value. */
 export function planned({ is, key, isDraft = false }: SqlRequest, t: number, of: number): PlannedStep {
   const actor = actorOf(t)
   const isWrite = is === 'write' || is === 'update'
@@ -46,7 +46,7 @@ export function planned({ is, key, isDraft = false }: SqlRequest, t: number, of:
   }
 }
 
-/** What a transaction asks for next, in a state of the model. */
+/** Returns the next request of transaction `t` in a model state. */
 export function nextOf({ trace: { constants }, simulation }: Replay, state: State, t: number): SqlRequest {
   const program = workloads[constants['workload'] as WorkloadTextName][t] ?? []
   const steps: TransactionProgram = constants['control'] === 'none' ? torn(program) : program
@@ -56,8 +56,9 @@ export function nextOf({ trace: { constants }, simulation }: Replay, state: Stat
 }
 
 /**
- * What came of a request, in the model.
- * @param before the state in which it was asked for
+ * Returns the outcome that the model predicts for a request.
+ *
+ * @param before The state in which the request is issued.
  */
 export function answerIn({ simulation }: Replay, before: State, after: State, t: number, { is, key }: SqlRequest): OutcomePattern {
   const { done } = transactionIn(simulation, before, t)
@@ -69,12 +70,12 @@ export function answerIn({ simulation }: Replay, before: State, after: State, t:
   return { kind: 'ok', value: values[0]?.[1] ?? (isRow ? null : 0) }
 }
 
-/** Whether the model aborts the transaction that asks for it, instead of doing it. */
+/** Tests whether the model aborts the transaction instead of executing the request. */
 export function isAborted({ simulation }: Replay, after: State, t: number, { is }: SqlRequest): boolean {
   return is !== 'rollback' && transactionIn(simulation, after, t).status === 'aborted'
 }
 
-/** The value of a version: transaction 0 writes 1, and 101 before that if it writes a key twice. */
+/** Returns the value written by a transaction: its index plus 1, or plus 101 for an intermediate write. */
 export function valueOf(version: number, isDraft = false): number {
   return version + (isDraft ? 101 : 1)
 }

@@ -1,4 +1,4 @@
-/** Jute, the encoding of ZooKeeper's requests and answers: big-endian integers, and byte strings after their length. */
+/** Jute, ZooKeeper's wire encoding: big-endian integers and length-prefixed byte strings. */
 
 export class JuteWriter {
   readonly #parts: Buffer[] = []
@@ -29,7 +29,7 @@ export class JuteWriter {
     return this
   }
 
-  /** With its own length before it, as packets are sent. */
+  /** Returns the encoded data as a length-prefixed packet. */
   packet(): Buffer {
     const body = Buffer.concat(this.#parts)
     const length = Buffer.alloc(4)

@@ -1,27 +1,27 @@
 /**
- * A connection to a ZooKeeper server that does nothing by itself: no pings, no other server when this one is gone. So a client that is
- * paused is one that is not asked to do anything; and what npm's clients lack is there, `sync` and sessions that another connection takes over.
+ * A minimal ZooKeeper client that never pings or fails over, so an idle client behaves like a paused one. Unlike the clients on npm, it
+ * supports `sync` and taking over another connection's session.
  */
 import { connect, type Socket } from 'node:net'
 import { JuteReader, JuteWriter } from './jute.ts'
 
-/** What identifies a session: whoever has it can take the session over. */
+/** The credentials that let a connection take over a session. */
 export interface Session {
   readonly id: bigint
   readonly password: Buffer
 }
 
 export interface Stat {
-  /** The transaction that created the node: no other one has the same. */
+  /** The zxid of the transaction that created the node. */
   readonly created: number
   readonly version: number
-  /** The session that the node ends with; 0 for none. */
+  /** The owning session of an ephemeral node, or 0. */
   readonly owner: bigint
 }
 
 export class ZookeeperError extends Error {
   override readonly name = 'ZookeeperError'
-  /** As ZooKeeper calls it: `NONODE`. */
+  /** ZooKeeper's name for the error, such as `NONODE`. */
   readonly code: string
 
   constructor(code: string) {
@@ -48,14 +48,16 @@ export class ZookeeperConnection {
     this.#socket = connect(port, '127.0.0.1')
     this.#socket.setNoDelay(true)
     this.#socket.on('data', (chunk) => this.#receive(chunk))
-    // Its close follows.
+    // Ignore errors; a `close` event always follows.
     this.#socket.on('error', () => {})
     this.#socket.on('close', () => this.#end())
   }
 
   /**
-   * @param session one that is to be taken over; a new one unless told
-   * @throws ZookeeperError
+   * Connects to the server on a loopback port.
+   *
+   * @param session A session to take over. By default, a new one is created.
+   * @throws ZookeeperError if the connection is lost or the session has expired
    */
   static async open(port: number, session: Session = { id: 0n, password: Buffer.alloc(16) }): Promise<ZookeeperConnection> {
     const connection = new ZookeeperConnection(port)
@@ -82,7 +84,7 @@ export class ZookeeperConnection {
     await this.#request(operations.remove, (request) => request.bytes(path).int(anyVersion))
   }
 
-  /** Null where there is no such node. */
+  /** Returns a node's metadata, or null if it does not exist. */
   async stat(path: string): Promise<Stat | null> {
     const answer = await nullIfMissing(this.#request(operations.exists, (request) => request.bytes(path).boolean(false)))
     return answer === null ? null : statOf(answer)
@@ -97,18 +99,18 @@ export class ZookeeperConnection {
     await this.#request(operations.set, (request) => request.bytes(path).bytes(data).int(version))
   }
 
-  /** A follower has applied all that the leader has committed by now. The leader itself answers at once. */
+  /** Waits until a follower has applied everything that the leader has committed. The leader itself replies immediately. */
   async sync(path: string): Promise<void> {
     await this.#request(operations.sync, (request) => request.bytes(path))
   }
 
-  /** Ends the session: its ephemeral nodes are removed. */
+  /** Closes the session, which deletes its ephemeral nodes. */
   async closeSession(): Promise<void> {
     await this.#request(operations.closeSession, (request) => request)
     this.drop()
   }
 
-  /** Ends the connection, and leaves the session as it is. */
+  /** Closes the connection without ending the session. */
   drop(): void {
     this.#socket.destroy()
   }
@@ -163,7 +165,7 @@ export class ZookeeperConnection {
   }
 }
 
-/** Longer than any run: a session ends by a step. */
+/** Longer than any run, so that sessions end only through an explicit step. */
 const sessionMs = 600_000
 
 const operations = { create: 1, remove: 2, exists: 3, get: 4, set: 5, sync: 9, closeSession: -11 } as const
@@ -190,7 +192,7 @@ const meanings: Readonly<Record<string, string>> = {
   SESSIONMOVED: 'another connection has taken the session over',
 }
 
-/** A list of one permission. */
+/** Writes an ACL that grants all permissions to everyone. */
 function everybodyMay(request: JuteWriter): JuteWriter {
   return request.int(1).int(allPermissions).bytes('world').bytes('anyone')
 }

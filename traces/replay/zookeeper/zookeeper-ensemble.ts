@@ -1,4 +1,7 @@
-/** A private ensemble of ZooKeeper servers, with links of our own between any two of them. Whoever is elected is server 0. */
+/**
+ * A private ZooKeeper ensemble with a controllable proxy on every link. Servers are renumbered after startup so that the leader is server
+ * 0.
+ */
 import { readdirSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
@@ -10,7 +13,7 @@ import { ZookeeperConnection } from './zookeeper-connection.ts'
 
 export interface ZookeeperPrograms {
   readonly java: string
-  /** The jar files, as Java takes them. */
+  /** The Java class path of ZooKeeper and its dependencies. */
   readonly classPath: string
 }
 
@@ -18,8 +21,9 @@ export const zookeeperRemedy =
   "install Java and Debian's package zookeeper, or set ZOOKEEPER_HOME to the folder in which another ZooKeeper was unpacked"
 
 /**
- * Null where Java or ZooKeeper is not installed.
- * @param home where ZooKeeper has been unpacked
+ * Locates Java and ZooKeeper. Returns null if either is missing.
+ *
+ * @param home The directory of an unpacked ZooKeeper release. If unset, Debian's package is used.
  */
 export function zookeeperPrograms(home: string | undefined = process.env['ZOOKEEPER_HOME']): ZookeeperPrograms | null {
   const { JAVA_HOME } = process.env
@@ -39,7 +43,11 @@ export class ZookeeperEnsemble {
     this.version = version
   }
 
-  /** @throws ServerError */
+  /**
+   * Starts `count` servers and waits until they have elected a leader.
+   *
+   * @throws ServerError if a server does not start
+   */
   static async start(place: ServerSandbox, programs: ZookeeperPrograms, count: number): Promise<ZookeeperEnsemble> {
     const all = Array.from({ length: count }, (_, i) => i)
     const ports = async (): Promise<readonly number[]> => Promise.all(all.map(() => place.freePort()))
@@ -73,12 +81,16 @@ export class ZookeeperEnsemble {
     return new ZookeeperEnsemble(mesh.renumbered(order), clientPorts, states[0]?.version ?? '')
   }
 
-  /** Every link passes, all serve clients, and have applied the same; server 0 leads. @throws ServerError */
+  /**
+   * Heals all links, and waits until every server accepts clients and has caught up.
+   *
+   * @throws ServerError on timeout, or if server 0 is no longer the leader
+   */
   async ready(): Promise<void> {
     this.mesh.mend()
     await clusterBecomes('all servers serve clients', async () => {
       const isServing = (await this.#servers()).every(({ mode }) => mode !== null)
-      // One that has just come back closes the first connections again.
+      // A server that has just rejoined may still drop connections, so test a complete session.
       for (const port of isServing ? this.ports : []) await serve(port)
       return isServing
     })
@@ -87,7 +99,7 @@ export class ZookeeperEnsemble {
     for (const i of this.ports.keys()) await this.catchUp(i)
   }
 
-  /** Waits until a server has applied as much as any that it is connected to. */
+  /** Waits until a server has applied the latest transaction of the servers it can reach. */
   async catchUp(server: number): Promise<void> {
     const own = this.ports[server] ?? 0
     const connected = this.ports.filter((_, i) => !this.mesh.isCut(server, i))
@@ -105,14 +117,14 @@ export class ZookeeperEnsemble {
 }
 
 export interface ServerState {
-  /** Null while it serves nobody. */
+  /** Null while the server is not serving requests. */
   readonly mode: 'leader' | 'follower' | 'standalone' | null
-  /** The last transaction that it has applied. */
+  /** The zxid of the last applied transaction. */
   readonly applied: number
   readonly version: string
 }
 
-/** A session begins and ends. @throws ZookeeperError */
+/** Opens a session, syncs and closes it. Throws if the server is not serving. */
 async function serve(port: number): Promise<void> {
   const connection = await ZookeeperConnection.open(port)
   try {
@@ -123,7 +135,7 @@ async function serve(port: number): Promise<void> {
   }
 }
 
-/** What a server says of itself, by the command `srvr`. */
+/** Queries a server's status with the `srvr` command. */
 export async function serverAt(port: number): Promise<ServerState> {
   const said = await command(port, 'srvr')
   const mode = /^Mode: (leader|follower|standalone)$/m.exec(said)?.[1] ?? null
@@ -134,7 +146,7 @@ export async function serverAt(port: number): Promise<ServerState> {
   }
 }
 
-/** The first number of an epoch is of no transaction, and followers do not show it. */
+/** Maps the first zxid of an epoch to 0, because it denotes no transaction and followers do not report it. */
 function transactions(zxid: number): number {
   return zxid % 2 ** 32 === 0 ? 0 : zxid
 }
@@ -152,7 +164,10 @@ function command(port: number, word: string): Promise<string> {
   })
 }
 
-/** What is held must not be taken for a failure: followers are given up after 100 ticks. An election that fails is soon followed by the next. */
+/**
+ * Returns the lines of zoo.cfg. A long `syncLimit` keeps held traffic from being mistaken for a failure, and a short `initLimit` retries
+ * failed elections quickly.
+ */
 function settings(folder: string, port: number): readonly string[] {
   return [
     'tickTime=200',
@@ -174,21 +189,24 @@ const javaSettings: readonly string[] = [
   '-Dzookeeper.4lw.commands.whitelist=srvr',
   '-Dzookeeper.admin.enableServer=false',
   '-Dzookeeper.forceSync=no',
-  // A server that was cut off is back soon.
+  // Lets a partitioned server rejoin quickly.
   '-Dzookeeper.fastleader.minNotificationInterval=100',
   '-Dzookeeper.fastleader.maxNotificationInterval=400',
   '-Dzookeeper.jmx.log4j.disable=true',
   '-Dorg.slf4j.simpleLogger.defaultLogLevel=warn',
 ]
 
-/** Of the folder of ZooKeeper's own archive: jars are in `lib`, in old versions partly beside it, and what is logged is set in `conf`. */
+/**
+ * Returns the class path for an unpacked release, or null if there is none. Jars are in `lib` or, in old versions, the top directory.
+ * `conf` has the logging configuration.
+ */
 function unpacked(home: string): string | null {
   const folders = [home, join(home, 'lib')]
   const isThere = folders.some((folder) => filesIn(folder).some((file) => /^zookeeper-\d[\w.-]*\.jar$/.test(file)))
   return isThere ? [join(home, 'conf'), ...folders.map((folder) => join(folder, '*'))].join(':') : null
 }
 
-/** Of Debian's package, whose jars are among those of all others. */
+/** Returns the class path for Debian's package, whose jars share a directory with other packages, or null if it is missing. */
 function packaged(folder: string): string | null {
   const wanted =
     /^(zookeeper|zookeeper-jute|slf4j-api|slf4j-simple|netty-[a-z-]+|metrics-core|snappy-java|commons-(io|cli|lang)|jackson-[a-z]+|audience-annotations)\.jar$/

@@ -1,6 +1,6 @@
 /**
- * A lock in ZooKeeper: an ephemeral node, which ends with the session of its owner. The transaction that created it is the token of the
- * holder. The resource knows nothing of the sessions of others; it is a client of its own that keeps in a node for whom it acted last.
+ * A lock in ZooKeeper: an ephemeral node that is deleted when its owner's session ends. Its creation zxid is the fencing token. The
+ * protected resource is a separate client that stores the last accepted token in another node.
  */
 import { type LockOptions, LockPlace, type LockService, type StoredLock, turnOf } from '../locks/lock-service.ts'
 import { withVersion } from '../versions.ts'
@@ -12,13 +12,13 @@ export class ZookeeperLock implements LockService {
   readonly #folder: string
   readonly #place: LockPlace
   readonly #connections = new Map<string, ZookeeperConnection>()
-  /** Clients whose sessions have been ended, and who cannot do anything any more. */
+  /** Clients whose sessions have been expired. */
   readonly #ended = new Set<string>()
   #version = ''
 
   /**
-   * @param ports those of the servers that clients connect to in turn
-   * @param options whose root is a node that there is not, with a slash behind it
+   * @param ports The servers' client ports. Actors are assigned to them round-robin.
+   * @param options `root` must be the path of a nonexistent node, followed by a slash.
    */
   constructor(ports: readonly number[], options: LockOptions) {
     this.#ports = ports
@@ -56,7 +56,7 @@ export class ZookeeperLock implements LockService {
     return isOwn
   }
 
-  /** Another connection takes the session of the client over, and closes it: what its expiry does, at a moment of our choice. */
+  /** Simulates session expiry by taking over the client's session from another connection and closing it. */
   async expire(client: string): Promise<void> {
     const { session } = await this.#of(client)
     const taker = await ZookeeperConnection.open(this.#portOf('resource'), session)
@@ -81,7 +81,7 @@ export class ZookeeperLock implements LockService {
     return { holder, acted: data === unused ? null : Number(data) }
   }
 
-  /** Sessions stay, but for those that have been ended. */
+  /** Resets the lock and the resource. Sessions that have not expired are reused. */
   async clear(): Promise<void> {
     for (const client of this.#ended) {
       this.#connections.get(client)?.drop()
@@ -107,7 +107,10 @@ export class ZookeeperLock implements LockService {
     for (const connection of connections) connection.drop()
   }
 
-  /** By a write, as `sync` is not enough: a follower may have answered what the leader has yet to apply, and the leader's `sync` does not wait for that. */
+  /**
+   * Brings a connection's server up to date with a write. `sync` is not enough: a follower may have replied to a write that the leader has
+   * not yet applied, and `sync` on the leader does not wait for it.
+   */
   #catchUp(connection: ZookeeperConnection): Promise<void> {
     return connection.set(this.#folder, '')
   }
@@ -120,7 +123,7 @@ export class ZookeeperLock implements LockService {
     return made
   }
 
-  /** Each client has a server of its own, as far as there are enough; the resource the first. */
+  /** Assigns clients to servers round-robin, starting at server 1. The resource uses server 0. */
   #portOf(who: string): number {
     return this.#ports[turnOf(who, this.#ports.length, 1)] ?? 0
   }

@@ -1,4 +1,6 @@
-/** A register as a node of ZooKeeper: any server answers reads from what it has applied, unless the client asks it to `sync` first. */
+/**
+ * A register stored in a znode. Each server answers reads from its local state, which may be stale unless the client calls `sync` first.
+ */
 import type { Json } from '../../../checker/index.ts'
 import { entryOf, RefusedError, type RegisterNodes, valueOf } from '../registers/register-nodes.ts'
 import type { LinkProxies } from '../servers/mesh.ts'
@@ -9,10 +11,10 @@ import { serverAt, type ZookeeperEnsemble } from './zookeeper-ensemble.ts'
 export type ZookeeperReads = 'as the server has it' | 'after sync'
 
 export interface ZookeeperRegisterOptions {
-  /** One that there is not. */
+  /** The path of a nonexistent node. */
   readonly path: string
   readonly reads: ZookeeperReads
-  /** Who has a session with each server: to open one takes a majority, as to write does. */
+  /** The clients. Each opens a session with every server in advance, because opening one requires a quorum. */
   readonly actors: readonly string[]
 }
 
@@ -79,7 +81,7 @@ export class ZookeeperRegister implements RegisterNodes {
     this.#connections.clear()
   }
 
-  /** Each run has a node of its own: what an earlier one has left on its way is of another. */
+  /** Each run uses a new node, so that writes still in flight from an earlier run cannot affect it. */
   get #path(): string {
     return this.#runs === 0 ? this.#options.path : `${this.#options.path}-${this.#runs}`
   }

@@ -1,4 +1,4 @@
-/** ZooKeeper, for traces of clients of a replicated register, and of locks that end with a session: a private ensemble. */
+/** The `zookeeper` target, which replays register traces (`raft-clients`) and lock traces (`chubby`) on a private ensemble. */
 import { UserError } from '../../../checker/index.ts'
 import type { Replay } from '../../document/replay.ts'
 import { LockAdapter } from '../locks/lock-adapter.ts'
@@ -24,7 +24,11 @@ export const zookeeperTarget: Target = {
   open: (options, scenario, { trace }) => openEnsemble(options, scenario, trace),
 }
 
-/** @throws UserError `bad-option` where another server than the first is elected: that is not for us to say */
+/**
+ * Builds a register scenario for ZooKeeper.
+ *
+ * @throws UserError `bad-option` if the trace elects a server other than 0, because ZooKeeper's leader cannot be chosen
+ */
 export function zookeeperRegisterPlan(replayed: Replay): Scenario {
   const elected = replayed.trace.steps.find(({ action, args }) => action === 'timeout' && args[0] !== 0)
   if (elected !== undefined)

@@ -1,24 +1,27 @@
-/** Validation by its definition, on plain states and without any sharing with the search: every state that may be, event by event. */
+/**
+ * A naive reference implementation of validation, which shares no code with the search. It tracks the set of all possible states after each
+ * event.
+ */
 import { type Model, program, type State, simulation, type Transition } from '../../../checker/index.ts'
 import { canonicalKey } from '../../../core/json.ts'
 
-/** An event as a test knows it. */
+/** A log event for the random counter models. */
 export interface Seen {
-  /** What was done; `null` where only the state was looked at. */
+  /** The action and, optionally, its rule number. Null for a state-only event. */
   readonly step: { readonly action: string; readonly rule: number | null } | null
-  /** What was seen afterwards: counters and their values. */
+  /** The counter values observed after the step. */
   readonly state: readonly (readonly [counter: number, value: number])[]
 }
 
 export interface ByDefinition {
-  /** How many events, from the first, can be explained. */
+  /** The length of the longest explainable prefix. */
   readonly explained: number
-  /** What can happen where the log stops being explained, as keys. */
+  /** The keys of the steps enabled before the first unexplained event. */
   readonly allowed: ReadonlySet<string>
   readonly states: number
 }
 
-/** @param maxHidden how many unlogged steps there may be between events */
+/** @param maxHidden The maximum number of unlogged steps between events. */
 export function byDefinition(
   model: Model,
   events: readonly Seen[],

@@ -1,4 +1,4 @@
-/** Traces of the model of replication: what each shows, with the constants and bugs under which it is the shortest. */
+/** Named counterexamples of the `replication` model, for tests. */
 import { check } from '../../../../checker/index.ts'
 import { replication } from '../../../../models/index.ts'
 import { type Replay, replay } from '../../../document/replay.ts'
@@ -6,7 +6,7 @@ import { type Replay, replay } from '../../../document/replay.ts'
 const pair = { servers: 2, hears: 1 }
 const oneReader = { failover: 'none', clients: 'w rr' }
 
-/** By name: constants, and bugs. */
+/** The constants and bugs that produce each trace. */
 const traces: Readonly<Record<string, readonly [constants: Readonly<Record<string, string | number>>, ...bugs: string[]]>> = {
   'a stale read': [{ ...pair, mode: 'async', reads: 'any-replica', ...oneReader, promise: 'linearizable' }],
   'reads that go backwards over two replicas': [{ mode: 'async', reads: 'replica', ...oneReader, promise: 'monotonicReads' }],

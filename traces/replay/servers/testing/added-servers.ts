@@ -1,8 +1,8 @@
-/** Servers that Debian does not have, or not as new, where `.ci/install-servers` puts them: tests run on these, too. */
+/** Locates the servers installed by `.ci/install-servers`, which Debian lacks or ships only in older versions. */
 import { existsSync } from 'node:fs'
 import type { PostgresPrograms } from '../../postgres/postgres-server.ts'
 
-/** Where a program of an added server is; null where it is not installed. */
+/** Returns the path of an executable, or null if it is not installed. */
 export function addedProgram(server: 'postgresql' | 'mysql' | 'valkey' | 'couchdb', program: string): string | null {
   const file = `/opt/counterpoint/${server}/bin/${program}`
   return existsSync(file) ? file : null

@@ -1,4 +1,4 @@
-/** The databases that tests take traces to, each with a private server. */
+/** The databases that transaction tests run on, each as a private server. */
 import { innodbPlace, rollbackLevel, startOptions } from '../../innodb/innodb-place.ts'
 import {
   connectTo as connectToInnodb,
@@ -25,13 +25,13 @@ import type { SqlPlace } from '../../sql/sql-place.ts'
 
 export interface TestDatabase {
   readonly name: string
-  /** What to install where it is not there; null where it is. */
+  /** Installation instructions, or null if it is installed. */
   readonly missing: string | null
   start(): Promise<RunningDatabase>
 }
 
 export interface RunningDatabase {
-  /** A place that nobody has used. */
+  /** Returns a scratch schema with a new name. */
   place(): Promise<SqlPlace>
   close(): Promise<void>
 }
@@ -41,7 +41,7 @@ export const postgresDatabases: readonly TestDatabase[] = [
   postgresDatabase('a newer PostgreSQL', newerPostgres(), addedRemedy),
 ]
 
-/** The default of this setting depends on the version; levels turn it on. */
+/** The default of this setting depends on the version, so turn it off. Levels that need it turn it on. */
 const withoutDetection = '--loose-innodb-snapshot-isolation=OFF'
 const addedMysql = addedProgram('mysql', 'mysqld')
 export const testedMysql: InnodbPrograms | null = mysqlPrograms() ?? (addedMysql === null ? null : mysqlAt(addedMysql))
@@ -56,7 +56,7 @@ export const innodbWithRollback: readonly TestDatabase[] = [
   innodbDatabase('MySQL with innodb_rollback_on_timeout', testedMysql, addedRemedy, startOptions(rollbackLevel)),
 ]
 
-/** For the title of tests. */
+/** Returns a test title, which includes the reason if the database is skipped. */
 export function titleOf({ name, missing }: TestDatabase): string {
   return missing === null ? name : `${name} (skipped: ${missing})`
 }

@@ -1,6 +1,5 @@
 /**
- * What Hermitage says of databases: which anomalies each isolation level lets happen. And, for each of these anomalies, the traces of our
- * model that show it.
+ * Hermitage's published table of the anomalies that each isolation level allows, and the model configurations that produce each anomaly.
  *
  * Source: Kleppmann, Hermitage: Testing the "I" in ACID, 2014, github.com/ept/hermitage (PostgreSQL 9.3, MySQL 5.6).
  */
@@ -13,7 +12,7 @@ import { transactionsPlan } from '../plan.ts'
 export const anomalies = ['G0', 'G1a', 'G1b', 'G1c', 'OTV', 'PMP', 'P4', 'G-single', 'G2-item', 'G2'] as const
 export type Anomaly = (typeof anomalies)[number]
 
-/** `in writes`: not to those who read, but a statement that writes finds what the transaction would not read. */
+/** `in writes` means that plain reads do not show the anomaly, but write statements do. */
 export type Happens = 'prevented' | 'in writes' | 'occurs'
 
 const [no, writes, yes] = ['prevented', 'in writes', 'occurs'] as const
@@ -33,7 +32,7 @@ export const published: Readonly<Record<'PostgreSQL' | 'InnoDB', Readonly<Record
   },
 }
 
-/** Traces of the model. */
+/** A model configuration that produces an anomaly under some of the listed concurrency controls. */
 interface Shown {
   readonly controls: readonly string[]
   readonly workload: string
@@ -42,10 +41,10 @@ interface Shown {
   readonly bug?: string
 }
 
-/** One that reads what is not committed, one that reads versions by statement, and snapshots. */
+/** Concurrency controls with dirty reads, per-statement snapshots and per-transaction snapshots. */
 const weak = ['read-uncommitted', 'mvcc-read-committed', 'snapshot-first-updater-wins']
 
-/** What shows an anomaly to those who read, and to those who write. */
+/** The configurations that expose each anomaly through reads and through write statements. */
 const shown: Readonly<Record<Anomaly, { readonly reads: readonly Shown[]; readonly writes?: Shown }>> = {
   G0: {
     reads: [{ controls: ['snapshot-first-updater-wins'], workload: 'dirty-write-seen', judge: 'promise', bug: 'writers-do-not-wait' }],
@@ -75,7 +74,7 @@ const shown: Readonly<Record<Anomaly, { readonly reads: readonly Shown[]; readon
   },
 }
 
-/** The plans of the shortest traces of an anomaly, under each of the controls that let it through. */
+/** Returns scenarios for the shortest traces of an anomaly, under each concurrency control that allows it. */
 export function plansOf(anomaly: Anomaly): { readonly reads: readonly Scenario[]; readonly writes: readonly Scenario[] } {
   const { reads, writes } = shown[anomaly]
   return { reads: reads.flatMap(plansOfShown), writes: writes === undefined ? [] : plansOfShown(writes) }
@@ -85,7 +84,7 @@ function plansOfShown({ controls, workload, judge = 'serializable', property = '
   return controls.flatMap((control) => tracesOf({ control, workload, judge }, property, bug))
 }
 
-/** The plans of the shortest counterexamples to a property, if there are any. */
+/** Returns scenarios for the shortest counterexamples to a property, if any. */
 export function tracesOf(constants: Readonly<Record<string, string>>, property: string, bug?: string): readonly Scenario[] {
   const { violations } = check(transactions, { constants, properties: [property], ...(bug !== undefined && { bugs: [bug] }) })
   return violations.map(({ trace, part }) => transactionsPlan(replay(transactions, { ...trace, part })))
