@@ -7,7 +7,7 @@ import { tableOf } from './table/table-builder.ts'
 import type { Transaction } from './table/transaction.ts'
 import { transactionsArb } from './testing/generate.ts'
 
-/** With positions so coarse that many are equal. */
+/** Coarsens the positions so that many are equal. */
 function coarse(transactions: readonly Transaction[], grain: number): Transaction[] {
   return transactions.map((transaction) => {
     const began = Math.floor((transaction.began as number) / grain)
@@ -16,7 +16,7 @@ function coarse(transactions: readonly Transaction[], grain: number): Transactio
   })
 }
 
-/** The same transactions, with every beginning before the ends at the same position. */
+/** Breaks ties so that every start precedes the ends at the same position. */
 function apart(transactions: readonly Transaction[]): Transaction[] {
   return transactions.map((transaction) => ({
     ...transaction,
@@ -25,8 +25,8 @@ function apart(transactions: readonly Transaction[]): Transaction[] {
   }))
 }
 
-describe('transactions whose beginnings and ends have equal positions', () => {
-  it.each(['list', 'register'] as const)('are concurrent at every level, of a %s', (kind) => {
+describe('transactions whose start and end positions are equal', () => {
+  it.each(['list', 'register'] as const)('are treated as concurrent at every level, for %s keys', (kind) => {
     const seen = { holds: 0, violated: 0, unknown: 0, inapplicable: 0 }
     fc.assert(
       fc.property(

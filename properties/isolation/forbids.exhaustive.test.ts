@@ -18,7 +18,7 @@ import {
   within,
 } from './testing/reference-relations.ts'
 
-/** The conditions of level.ts on relations, where nothing but a cycle is known. */
+/** Evaluates the conditions of level.ts on a graph that consists of one cycle. */
 function isFulfilled({ base, order }: LevelMeaning, cycle: readonly CycleStep[], isReadOnly: (transaction: number) => boolean): boolean {
   const size = cycle.length
   const edgesOf = (...kinds: readonly EdgeKind[]): Relation =>
@@ -34,7 +34,7 @@ function isFulfilled({ base, order }: LevelMeaning, cycle: readonly CycleStep[],
     case 'read-uncommitted':
       return isAcyclic(union(WW, O))
     case 'read-committed':
-    // Which read comes before which is not told.
+    // A cycle does not record the program order of reads.
     case 'monotonic-atomic-view':
       return readCommitted
     case 'item-cut-isolation':
@@ -64,7 +64,7 @@ function isFulfilled({ base, order }: LevelMeaning, cycle: readonly CycleStep[],
   }
 }
 
-/** A transaction that writes nothing has neither an edge of its own to a reader, nor one from or to a later or earlier write. */
+/** Returns whether a transaction of the cycle can be read-only: none of its edges requires it to write. */
 function mayOnlyRead(cycle: readonly CycleStep[], at: number): boolean {
   const into = cycle.at(at - 1)?.kind
   const from = cycle[at]?.kind
@@ -78,12 +78,12 @@ const cycles = fc
     const readers = drawn.flatMap(({ reads }, i) => (reads && mayOnlyRead(cycle, i) ? [i + 10] : []))
     return { cycle, isReadOnly: (transaction: number) => readers.includes(transaction) }
   })
-  // Time itself has no cycle, nor does a session; and of several such edges in a row one is reported.
+  // Exclude cycles of client order alone, which are impossible, and consecutive so or rt edges, which the search merges.
   .filter(({ cycle }) => cycle.every(({ kind }, i) => (kind !== so && kind !== rt) || cycle.at(i - 1)?.kind !== kind))
   .filter(({ cycle }) => cycle.some(({ kind }) => kind !== so && kind !== rt))
 
 describe('a cycle', () => {
-  it('is forbidden by exactly the levels whose condition it breaks by itself', () => {
+  it('is forbidden by exactly the levels whose condition it violates', () => {
     const seen = new Map<string, number>()
     fc.assert(
       fc.property(cycles, ({ cycle, isReadOnly }) => {
@@ -97,12 +97,12 @@ describe('a cycle', () => {
       { numRuns: effort(3000) },
     )
     const never = isolationLevels.flatMap((level) => [`${level} true`, `${level} false`]).filter((each) => !seen.has(each))
-    // No cycle says anything of item cut isolation, and serializable in real time allows none at all.
+    // No cycle violates item cut isolation, and every cycle violates strict serializability.
     expect(never).toEqual(['item-cut-isolation true', 'strong-repeatable-read false', 'strict-serializable false'])
   })
 })
 
-describe('what is no cycle', () => {
+describe('non-cycle anomalies', () => {
   const above = (base: LevelBase): LevelBase[] =>
     levelBases.filter((other) => other !== 'item-cut-isolation' && levelBases.indexOf(other) >= levelBases.indexOf(base))
 
@@ -127,7 +127,7 @@ describe('what is no cycle', () => {
 })
 
 describe('an anomaly with a cycle', () => {
-  it('is forbidden for its cycle, whatever it is called', () => {
+  it('is classified by its edges, regardless of its name', () => {
     const cycle: readonly CycleStep[] = [
       { transaction: 0, kind: wr, key: 0 },
       { transaction: 1, kind: rw, key: 1 },

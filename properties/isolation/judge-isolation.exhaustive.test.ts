@@ -25,17 +25,17 @@ const histories = {
   nonsense,
 } as const
 
-/** Histories without some of their transactions. */
+/** Partial histories, from which some transactions have been removed. */
 const parts = fc
   .tuple(fc.oneof(histories.lists, histories.registers, histories.both), fc.array(fc.nat(2), { minLength: 6, maxLength: 6 }))
   .map(([transactions, draws]) => transactions.filter((_, t) => draws[t] !== 0))
 
-/** Whether anything is known of a transaction. */
+/** Returns whether any step has a known value. */
 function isSaid(steps: Transaction['steps']): boolean {
   return steps.some(({ value }) => value !== undefined)
 }
 
-/** Every level that applies is decided as by the definition, with a story where it is violated. */
+/** Asserts that every applicable level matches the reference, and that every violation has an explanation. */
 function expectAgreement(transactions: readonly Transaction[], versions?: NonNullable<InferOptions['versions']>): Set<string> {
   const expected = referenceLevels(transactions, versions)
   const judgement = judgeIsolation(tableOf(transactions), { levels: isolationLevels, ...(versions && { versions }) })
@@ -50,7 +50,7 @@ function expectAgreement(transactions: readonly Transaction[], versions?: NonNul
   return new Set(judged.map(({ level, verdict }) => `${level} ${verdict}`))
 }
 
-/** With a transaction for each value that was read, though nothing wrote it, or of a register only later. */
+/** Adds a synthetic writer for each value that was read but never written or, in a register, written only later. */
 function withMissingWrites(transactions: readonly Transaction[]): Transaction[] {
   const writers = new Map(
     transactions.flatMap((writer) =>
@@ -81,7 +81,7 @@ function withMissingWrites(transactions: readonly Transaction[]): Transaction[] 
 describe('isolation levels', () => {
   const seen = new Set<string>()
 
-  it.each(Object.keys(histories) as (keyof typeof histories)[])('agree with the literal definitions on histories of %s', (kind) => {
+  it.each(Object.keys(histories) as (keyof typeof histories)[])('match the reference on histories of %s', (kind) => {
     fc.assert(
       fc.property(histories[kind], (transactions) => {
         for (const one of expectAgreement(transactions)) seen.add(one)
@@ -90,11 +90,11 @@ describe('isolation levels', () => {
     )
   })
 
-  it('have each been found to hold and to be violated', () => {
+  it('each both held and were violated in the preceding runs', () => {
     expect(isolationLevels.filter((level) => !seen.has(`${level} holds`) || !seen.has(`${level} violated`))).toEqual([])
   })
 
-  it.each(['sequential', 'linearizable'] as const)('agree with them where registers are taken to be %s', (versions) => {
+  it.each(['sequential', 'linearizable'] as const)('match the reference when registers are assumed to be %s', (versions) => {
     const changed = { refuted: 0, stricter: 0 }
     fc.assert(
       fc.property(histories.registers, histories.both, (registers, both) => {
@@ -110,7 +110,7 @@ describe('isolation levels', () => {
     expect([changed.refuted > 5, changed.stricter > 0]).toEqual([true, true])
   })
 
-  it('that need times are inapplicable without them, and no others', () => {
+  it('are inapplicable exactly when they need real time and the history has no times', () => {
     fc.assert(
       fc.property(histories.both, (transactions) => {
         const untimed = transactions.map((transaction) => ({ ...transaction, began: null, ended: null }))
@@ -124,7 +124,7 @@ describe('isolation levels', () => {
     )
   })
 
-  it('agree with themselves whether asked for alone, or with others, whatever the options', () => {
+  it('get the same verdict alone as with all other levels, under any options', () => {
     const options = fc.record({
       neverWritten: fc.constantFrom('violation' as const, 'ignored' as const),
       versions: fc.constantFrom({}, { versions: 'sequential' as const }, { versions: 'linearizable' as const }),
@@ -141,7 +141,7 @@ describe('isolation levels', () => {
     )
   })
 
-  it('agree on parts of histories with the whole, in which each missing write is a transaction of its own', () => {
+  it('get the same verdict on a partial history as on one completed with synthetic writers', () => {
     let ignored = 0
     fc.assert(
       fc.property(parts, (drawn) => {
@@ -158,7 +158,7 @@ describe('isolation levels', () => {
     expect(ignored).toBeGreaterThan(runs / 20)
   })
 
-  it('are violated by a transaction that reads two values of a key, though nothing wrote them', () => {
+  it('reject reads of two different unwritten values, except for the three weakest levels', () => {
     const table = tableOf(written('s1 0-1: r x 7, r x 8, w y 1'))
     const holding = isolationLevels.filter(
       (level) => judgeIsolation(table, { levels: [level], neverWritten: 'ignored' }).levels[0]?.verdict === 'holds',
@@ -185,25 +185,25 @@ describe('item cut isolation', () => {
 
   it.each<[string, Transaction['steps'], 'write' | 'append', boolean]>([
     ['two versions before an own write', [read(1), read(2)], 'write', false],
-    ['two versions before an own write, and that', [read(1), read(2), { f: 'write', key: 'x', value: 9 }, read(9)], 'write', false],
+    ['two versions, then an own write that is read back', [read(1), read(2), { f: 'write', key: 'x', value: 9 }, read(9)], 'write', false],
     ['another version after an own write', [read(1), { f: 'write', key: 'x', value: 9 }, read(2)], 'write', true],
     ['two versions of others after an own write', [{ f: 'write', key: 'x', value: 9 }, read(1), read(2)], 'write', true],
     ['two lists before an own append', [read([1]), read([1, 2])], 'append', false],
     ['a list without an own append', [read([1]), { f: 'append', key: 'x', value: 9 }, read([])], 'append', true],
     ['a list that has grown before an own append', [read([1]), { f: 'append', key: 'x', value: 9 }, read([1, 2, 9])], 'append', true],
     ['two lists after own appends', [{ f: 'append', key: 'x', value: 9 }, read([9]), read([1, 9])], 'append', true],
-  ])('is about what comes before own writes: %s', (_, steps, f, expected) => {
+  ])("considers only reads before the transaction's own writes: %s", (_, steps, f, expected) => {
     expect(holds(history(steps, f))).toEqual([expected, expected ? 'holds' : 'violated'])
   })
 })
 
 it.each([
   ['no transaction', '', 'no transaction committed'],
-  ['aborted ones alone', 's1 aborted 0-1: w x 1, r x 2', 'no transaction committed'],
-  ['one of unknown outcome', 's1 unknown 0-: w x 1', 'no transaction committed'],
-  ['a read of what nobody knows', 's1 0-1: r x ?\n s2 aborted 2-3: w x 1', 'no operation of a committed transaction is known'],
+  ['only aborted transactions', 's1 aborted 0-1: w x 1, r x 2', 'no transaction committed'],
+  ['only an indeterminate transaction', 's1 unknown 0-: w x 1', 'no transaction committed'],
+  ['only a read with an unknown result', 's1 0-1: r x ?\n s2 aborted 2-3: w x 1', 'no operation of a committed transaction is known'],
   ['a read that is ignored', 's1 0-1: r x 7', 'no operation of a committed transaction is known, or all are ignored'],
-])('nothing holds of a history with %s: nothing was checked', (_, text, why) => {
+])('every level is unknown for a history with %s', (_, text, why) => {
   const judgement = judgeIsolation(tableOf(written(text)), { levels: isolationLevels, neverWritten: 'ignored' })
   const applicable = judgement.levels.filter(({ verdict }) => verdict !== 'inapplicable')
   expect(new Set(applicable.map(({ verdict }) => verdict))).toEqual(new Set(['unknown']))
@@ -212,16 +212,16 @@ it.each([
 })
 
 it.each([
-  ['registers with values of their own', 's1 0-1: r x 5, r y 70, w x 6\n s2 2-3: r x 6, r y 70'],
+  ['registers with initial values', 's1 0-1: r x 5, r y 70, w x 6\n s2 2-3: r x 6, r y 70'],
   ['a register that is given its first value again', 's1 0-1: r x 5, w x 6\n s2 2-3: r x 6, w x 5\n s1 4-5: r x 5'],
   ['lists that are not empty', 's1 0-1: r x [1 2], a x 6\n s2 2-3: r x [1 2 6], r y [3], a x 7\n s1 4-5: r x [1 2 6 7]'],
-])('a store that has data at first breaks no level where that is ignored: %s', (_, text) => {
+])('pre-existing data violates no level when unwritten values are ignored: %s', (_, text) => {
   const verdicts = (neverWritten: 'ignored' | 'violation'): unknown =>
     judgeIsolation(tableOf(written(text)), { levels: ['strict-serializable'], neverWritten }).levels[0]?.verdict
   expect([verdicts('ignored'), verdicts('violation')]).toEqual(['holds', 'violated'])
 })
 
-it('a transaction of unknown outcome precedes none in real time, even where it has an end', () => {
+it('an indeterminate transaction precedes nothing in real time, even if it has an end position', () => {
   const [first, ...others] = written('s1 0-1: w x 1\n s2 2-3: r x nil\n s3 4-5: r x 1')
   const verdicts = (status: TransactionStatus): string[] =>
     judgeIsolation(tableOf([{ ...(first as Transaction), status }, ...others]), {
@@ -232,7 +232,7 @@ it('a transaction of unknown outcome precedes none in real time, even where it h
   expect(new Set(verdicts('committed'))).toEqual(new Set(['violated']))
 })
 
-it('a level that there is not is refused', () => {
+it('rejects an unknown level and suggests a spelling', () => {
   expect(() => judgeIsolation(tableOf([]), { levels: ['serialisable' as IsolationLevel] })).toThrow(
     'unknown isolation level "serialisable"; did you mean "serializable"?',
   )
@@ -242,14 +242,14 @@ describe('limits', () => {
   const registers = tableOf([...generateTransactions({ kind: 'register', count: 4_000, isolation: 'stale', keys: 200, stepsMax: 8 })])
   const applicable = isolationLevels.length
 
-  it('without any time nothing is decided, and nothing is said to hold', () => {
+  it('every level is unknown with a time limit of zero', () => {
     const judgement = judgeIsolation(registers, { levels: isolationLevels, limits: { seconds: 0 } })
     const limits = judgement.levels.map(({ verdict, because }) => because.kind === 'limit' && `${verdict}: ${because.limit}`)
     expect(limits).toEqual(Array.from({ length: applicable }, () => 'unknown: time'))
     expect(judgement).toMatchObject({ strongest: [], weakest: [], anomalies: [], anomaliesLimit: 'time' })
   })
 
-  it.each([0.02, 0.2, 0.6])('what all levels are within %s seconds is not contradicted later', (seconds) => {
+  it.each([0.02, 0.2, 0.6])('verdicts reached within %s seconds agree with an unlimited check', (seconds) => {
     const judgement = judgeIsolation(registers, { levels: isolationLevels, limits: { seconds } })
     const known = judgeIsolation(registers, { levels: ['snapshot-isolation', 'strict-serializable'] })
     for (const { level, verdict } of known.levels) {
@@ -258,17 +258,17 @@ describe('limits', () => {
     }
   })
 
-  it.each([0.1, 0.5])('what does not fit into %s MB is undecided, and does not fail', (megabytes) => {
+  it.each([0.1, 0.5])('a limit of %s MB gives unknown verdicts instead of an error', (megabytes) => {
     const judgement = judgeIsolation(registers, { levels: isolationLevels, limits: { megabytes } })
     const limits = new Set(judgement.levels.flatMap(({ because }) => (because.kind === 'limit' ? [because.limit] : [])))
     expect([...limits]).toEqual(['memory'])
   })
 
-  it('a search that takes its time leaves some for levels that are easy to decide', () => {
+  it('a slow search leaves time for the easy levels', () => {
     const hard = tableOf(
       [...generateTransactions({ kind: 'register', count: 8000, isolation: 'snapshot', keys: 10, stepsMax: 6 })].map(blind),
     )
-    // Each look at the clock takes 8 ms, however busy the machine is.
+    // Each clock read advances time by 8 ms, so the result does not depend on machine load.
     let now = 0
     const ticking = vi.spyOn(clock, 'now').mockImplementation(() => (now += 8))
     const { levels } = judgeIsolation(hard, { levels: ['read-uncommitted', 'strong-session-snapshot-isolation'], limits: { seconds: 0.5 } })
@@ -276,7 +276,7 @@ describe('limits', () => {
     expect(levels.map(({ verdict }) => verdict)).toEqual(['holds', 'unknown'])
   })
 
-  it('what is being done is told', () => {
+  it('onStage reports each stage', () => {
     const stages = new Set<string>()
     judgeIsolation(registers, { levels: ['causal', 'read-atomic'], anomalies: true, onStage: (stage) => stages.add(stage) })
     expect([...stages].map((stage) => stage.replace(/:.*/, ''))).toEqual(
@@ -285,7 +285,7 @@ describe('limits', () => {
   })
 })
 
-/** Without sessions and times, and without reads of what is overwritten: nothing but reads tells an order. */
+/** Removes times and reads of keys that the transaction writes, so that the version order must be searched for. */
 function blind(transaction: Transaction): Transaction {
   const written = new Set(transaction.steps.flatMap(({ f, key }) => (f === 'write' ? [key] : [])))
   const steps = transaction.steps.filter(({ f, key }) => f === 'write' || !written.has(key))

@@ -12,14 +12,14 @@ import { written } from './testing/written-transactions.ts'
 
 const runs = effort(300)
 
-describe('registers that are given their initial value again', () => {
+describe('registers that are rewritten with their initial value', () => {
   const verdicts = (text: string, options?: TransactionTableOptions, neverWritten: 'violation' | 'ignored' = 'violation'): string[] =>
     judgeIsolation(tableOf(written(text), options), {
       neverWritten,
       levels: ['serializable', 'strong-session-serializable', 'strict-serializable'],
     }).levels.map(({ verdict }) => verdict)
 
-  it('are read as what was there at first, or as that write, whichever explains the history', () => {
+  it('attribute an ambiguous read to whichever version satisfies the level', () => {
     const deleted = 's1 0-1: r x nil, w x 5\n s2 2-3: r x 5, w x nil\n s3 4-5: r x nil'
     expect(verdicts(deleted)).toEqual(['holds', 'holds', 'holds'])
     expect(verdicts(deleted.replaceAll('nil', '0'), { initial: 0 })).toEqual(['holds', 'holds', 'holds'])
@@ -27,7 +27,7 @@ describe('registers that are given their initial value again', () => {
   })
 
   it.each(['violation', 'ignored'] as const)(
-    'may be read before that write began, but for real time; never written: %s',
+    'may be read before that write began, unless client order forbids it (neverWritten: %s)',
     (neverWritten) => {
       const reversed = 's1 0-1: w x 1, r y nil\n s2 2-3: w y nil, r x nil'
       expect(verdicts(reversed, {}, neverWritten)).toEqual(['holds', 'holds', 'violated'])
@@ -35,12 +35,12 @@ describe('registers that are given their initial value again', () => {
     },
   )
 
-  it('are read wrongly where neither does', () => {
+  it('violate a level when neither version satisfies it', () => {
     expect(verdicts('s1 0-1: w x 5\n s1 2-3: w x nil\n s1 4-5: w x 6\n s2 6-7: r x nil')).toEqual(['holds', 'holds', 'violated'])
     expect(verdicts('s1 0-1: w x 5\n s1 2-3: w x nil\n s1 4-5: w x 6\n s1 6-7: r x nil')).toEqual(['holds', 'violated', 'violated'])
   })
 
-  it('have the levels that some choice of what each read saw has', () => {
+  it('satisfy exactly the levels that some assignment of the ambiguous reads satisfies', () => {
     const seen = { holds: 0, violated: 0, several: 0 }
     const histories = transactionsArb({ kind: 'register', transactionsMax: 5, keys: 2, ordersMax: 30, faults: true })
     fc.assert(

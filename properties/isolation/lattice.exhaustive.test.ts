@@ -6,7 +6,7 @@ import type { Transaction, TransactionOperation } from './table/transaction.ts'
 import { transactionsArb } from './testing/generate.ts'
 import { referenceLevels } from './testing/reference.ts'
 
-/** Transactions as `process began-ended: steps`, a step as `a x 1`, `w x 1`, `r x 1`, `r x 1,2` or `r x nil`. */
+/** Parses transactions of the form `process began-ended: steps`, with steps such as `a x 1`, `w x 1`, `r x 1`, `r x 1,2` and `r x nil`. */
 function transactions(...lines: readonly string[]): Transaction[] {
   return lines.map((line) => {
     const [, process = '', began = '', ended = '', steps = ''] = /^(\w+) (\d+)-(\d+): (.*)$/.exec(line) ?? []
@@ -25,7 +25,7 @@ function stepOf(text: string): TransactionOperation {
   }
 }
 
-/** All transactions run at once, each in a process of its own, where a name does not say otherwise. */
+/** Histories that separate the levels. Transactions are concurrent and in separate sessions, unless the example concerns client order. */
 const examples = {
   'dirty writes': transactions('a 0-9: a x 1; a y 1', 'b 0-9: a x 2; a y 2', 'c 0-9: r x 1,2; r y 2,1'),
   'circular information flow': transactions('a 0-9: w x 1; r y 1', 'b 0-9: w y 1; r x 1'),
@@ -44,7 +44,7 @@ const examples = {
 const levelsOf = Object.entries(examples).map(([name, history]) => ({ name, levels: referenceLevels(history) }))
 
 describe('the lattice of isolation levels', () => {
-  it('has every variant once, and finds it by its meaning and by its name', () => {
+  it('lists every variant once, and resolves it by meaning and by name', () => {
     expect(isolationLevels).toHaveLength(33)
     expect(new Set(isolationLevels).size).toBe(33)
     for (const level of isolationLevels) {
@@ -58,26 +58,26 @@ describe('the lattice of isolation levels', () => {
     expect(levelNamed('serializable', 'real-time')).toBe('strict-serializable')
   })
 
-  it('goes from the weakest to the strongest', () => {
+  it('lists implied levels before those that imply them', () => {
     for (const [i, level] of isolationLevels.entries())
       for (const later of isolationLevels.slice(i + 1))
         if (implies(level, later)) expect([meaningOf(level).base, meaningOf(later).base]).toEqual(['repeatable-read', 'serializable'])
   })
 
-  // What holds in none of the examples is at the least not refuted: each missing implication has its counterexample.
-  it.each(isolationLevels)('claims all that %s implies: of what it does not, an example shows why', (level) => {
+  // Completeness: every implication that the lattice omits must have a counterexample.
+  it.each(isolationLevels)('has a counterexample for every level that %s does not imply', (level) => {
     const missing = isolationLevels.filter((weaker) => !implies(level, weaker))
     const unrefuted = missing.filter((weaker) => !levelsOf.some(({ levels }) => levels[level] && !levels[weaker]))
     expect(unrefuted).toEqual([])
   })
 
-  it.each(levelsOf)('claims nothing that $name refutes', ({ levels }) => {
+  it.each(levelsOf)('has no implication that $name refutes', ({ levels }) => {
     expect(refuted(levels)).toEqual([])
   })
 
   const seen = new Map<IsolationLevel, number>()
 
-  it.each(['list', 'register', 'mixed'] as const)('claims nothing that a generated history of the kind %s refutes', (kind) => {
+  it.each(['list', 'register', 'mixed'] as const)('has no implication that a generated %s history refutes', (kind) => {
     fc.assert(
       fc.property(transactionsArb({ kind, transactionsMax: 6, faults: true }), (history) => {
         const levels = referenceLevels(history)
@@ -88,15 +88,15 @@ describe('the lattice of isolation levels', () => {
     )
   })
 
-  it('is tested on histories at each level and on some that are not', () => {
+  it('was tested on histories that satisfy and that violate each level', () => {
     expect(isolationLevels.map((level) => [level, (seen.get(level) ?? 0) > 0 && (seen.get(level) ?? 0) < 3 * runs])).toEqual(
       isolationLevels.map((level) => [level, true]),
     )
   })
 })
 
-describe('the ends of the lattice', () => {
-  it('are the strongest levels that hold, and the weakest that are violated', () => {
+describe('strongest and weakest', () => {
+  it('return the maximal levels that hold and the minimal levels that are violated', () => {
     const { levels } = levelsOf.find(({ name }) => name === 'write skew') as (typeof levelsOf)[number]
     expect(strongest(isolationLevels.filter((level) => levels[level]))).toEqual(['strong-snapshot-isolation'])
     expect(weakest(isolationLevels.filter((level) => !levels[level]))).toEqual(['update-serializable'])
@@ -108,7 +108,7 @@ describe('the ends of the lattice', () => {
     expect(weakest(isolationLevels.filter((level) => !fork.levels[level]))).toEqual(['prefix'])
   })
 
-  it('name one of two levels that are the same', () => {
+  it('return one of two equivalent levels', () => {
     expect(strongest(isolationLevels)).toEqual(['strict-serializable'])
     expect(weakest(isolationLevels)).toEqual(['read-uncommitted', 'item-cut-isolation'])
     expect(strongest(['serializable', 'repeatable-read'])).toEqual(['serializable'])
@@ -118,7 +118,7 @@ describe('the ends of the lattice', () => {
     expect(strongest([])).toEqual([])
   })
 
-  it('imply all others of theirs', () => {
+  it('return antichains that cover their input', () => {
     fc.assert(
       fc.property(fc.subarray([...isolationLevels]), (levels) => {
         const top = strongest(levels)
@@ -133,7 +133,7 @@ describe('the ends of the lattice', () => {
   })
 })
 
-describe('names of levels', () => {
+describe('level names', () => {
   it.each<[string, IsolationLevel | null]>([
     ['PL-1', 'read-uncommitted'],
     ['PL-2', 'read-committed'],
@@ -158,11 +158,11 @@ describe('names of levels', () => {
     ['strong-constructor', null],
     ['strong-strict-session-serializable', null],
     ['', null],
-  ])('%s is %s', (name, level) => {
+  ])('%s parses as %s', (name, level) => {
     expect(isolationLevelOf(name)).toBe(level)
   })
 
-  it('have each one line about what it promises', () => {
+  it('each have a distinct one-line description', () => {
     const lines = isolationLevels.map(describeIsolationLevel)
     expect(new Set(lines).size).toBe(lines.length)
     for (const line of lines) expect(line).toMatch(/^[^\n]{20,170}$/)
@@ -174,7 +174,7 @@ describe('names of levels', () => {
 
 const runs = 600
 
-/** Implications of which the first level holds and the second does not. */
+/** Returns the implications that these verdicts refute. */
 function refuted(levels: Readonly<Record<IsolationLevel, boolean>>): string[] {
   return isolationLevels
     .filter((level) => levels[level])

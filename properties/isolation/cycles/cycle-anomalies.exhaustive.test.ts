@@ -19,7 +19,7 @@ function words(kinds: readonly EdgeKind[]): string {
   return kinds.map((kind) => names[kind]).join(' ')
 }
 
-/** The class of a cycle, by the words of Adya and of Elle. */
+/** Classifies a cycle directly from the definitions of Adya and Elle. */
 function classOf(kinds: readonly EdgeKind[]): string {
   const text = words(kinds)
   const count = kinds.filter((kind) => kind === rw).length
@@ -28,7 +28,7 @@ function classOf(kinds: readonly EdgeKind[]): string {
   return (count > 1 ? many : count === 1 ? 'G-single' : some) + (text.includes('rt') ? '-realtime' : text.includes('so') ? '-session' : '')
 }
 
-/** The names of all simple cycles, by going along all simple paths. */
+/** Returns the names of all simple cycles, by enumerating simple paths. */
 function allNames(edges: readonly Edge[], namesOf: (cycle: readonly Edge[]) => readonly string[]): Set<string> {
   const found = new Set<string>()
   const close = (cycle: readonly Edge[]): void => {
@@ -45,7 +45,7 @@ function allNames(edges: readonly Edge[], namesOf: (cycle: readonly Edge[]) => r
   return found
 }
 
-/** The forms that have names: the kinds, with a dot where session and real-time order may stand, and whether the keys are as they must be. */
+/** Each pattern's edge kinds (a dot allows session and real-time edges) and the constraint on its keys. */
 const forms: readonly [name: string, form: string, fits: (...keys: number[]) => boolean][] = [
   ['fractured-read', 'rw wr.', (missed, seen) => missed !== seen],
   ['write-skew', 'rw. rw.', (one, other) => one !== other],
@@ -65,7 +65,7 @@ function patternsOf(cycle: readonly Pick<Edge, 'kind' | 'key'>[]): string[] {
   })
 }
 
-/** It is a simple cycle of edges that are there, of the class that its name says. */
+/** Asserts that an anomaly is a simple cycle of existing edges that matches its name. */
 function expectTrue({ name, transactions, cycle, key }: Anomaly, edges: ReadonlySet<string>): void {
   const steps = cycle as readonly CycleStep[]
   const kinds = steps.map(({ kind }) => kind)
@@ -86,7 +86,7 @@ function textOf({ from, to, kind, key }: Edge): string {
   return `${from} ${names[kind]} ${key} ${to}`
 }
 
-/** What is found is true, and all there is. */
+/** Asserts that the cycles found are sound and complete. */
 function expectExact(facts: Facts, order: LevelOrder): void {
   const edges = dependenciesOf(dependencyGraph(facts, order))
   const found = cycleAnomalies(facts, { order })
@@ -105,12 +105,12 @@ function transitive(edges: readonly Edge[], kind: EdgeKind): Edge[] {
   })
 }
 
-/** So many transactions, of which real time orders none. */
+/** Returns transactions that are all concurrent. */
 function concurrent(transactions: number): WrittenTransaction[] {
   return Array.from({ length: transactions }, () => ({ began: 0 }))
 }
 
-/** Any edges at all, those of an order upwards, between so many transactions. */
+/** Generates facts with arbitrary edges. Session and real-time edges always lead to a higher index. */
 function arbitraryEdges(transactions: number, edgesMax: number, kinds: readonly EdgeKind[]): fc.Arbitrary<Facts> {
   const node = fc.nat({ max: transactions - 1 })
   const edge = fc.record({ from: node, to: node, kind: fc.constantFrom(...kinds), key: fc.nat({ max: 1 }) })
@@ -123,7 +123,7 @@ function upwards({ from, to, kind }: Edge): Edge {
   return { from: Math.min(from, to), to: Math.max(from, to), kind, key: -1 }
 }
 
-/** A chain of edges as text, "0 ww 1 rw 2 wr 0": of key 0. */
+/** Parses a path such as "0 ww 1 rw 2 wr 0". All edges have key 0. */
 function chain(text: string): Edge[] {
   const parts = text.split(' ')
   return parts.flatMap((kind, i) =>
@@ -144,13 +144,13 @@ function found(facts: Facts, order: LevelOrder = 'none'): string[] {
   return [...new Set(cycleAnomalies(facts, { order }).map(({ name }) => name))]
 }
 
-/** Its name, and how it goes: "0 wr 1 rw". */
+/** Formats an anomaly, such as "G-single: 0 wr 1 rw". */
 function shown({ name, cycle = [] }: Anomaly): string {
   return `${name}: ${cycle.map(({ transaction, kind }) => `${transaction} ${names[kind]}`).join(' ')}`
 }
 
-describe('cycles of dependencies', () => {
-  it('are all found in small histories, each true', () => {
+describe('dependency cycle search', () => {
+  it('is sound and complete on small histories', () => {
     for (const order of orders) {
       fc.assert(
         fc.property(arbitraryFacts({ count: 6, keys: 3, readsMax: 3, writesMax: 3 }), (facts) => expectExact(facts, order)),
@@ -159,7 +159,7 @@ describe('cycles of dependencies', () => {
     }
   })
 
-  it('are all found among any edges, each true', () => {
+  it('is sound and complete on arbitrary graphs', () => {
     const all = [ww, wr, rw, rw, so, rt] as const
     fc.assert(
       fc.property(arbitraryEdges(6, 12, all), (facts) => expectExact(facts, 'real-time')),
@@ -179,7 +179,7 @@ describe('cycles of dependencies', () => {
     )
   })
 
-  it('are those of what happened: of nothing, and in order, there are none', () => {
+  it('finds nothing in an empty or serial history', () => {
     expect(found(factsOf({ transactions: 0 }), 'real-time')).toEqual([])
     const facts = factsOf({
       transactions: [
@@ -192,7 +192,7 @@ describe('cycles of dependencies', () => {
     expect(found(facts, 'real-time')).toEqual([])
   })
 
-  it('have the names that people know, with the proof in order', () => {
+  it('reports the classic anomalies by name, with their edges in order', () => {
     const dirtyWrite = factsOf({ transactions: 2, keys: { x: { order: [0, 1] }, y: { order: [1, 0] } } })
     expect(cycleAnomalies(dirtyWrite, { order: 'none' }).map(shown)).toEqual(['G0: 1 ww 0 ww'])
     const circular = factsOf({
@@ -247,7 +247,7 @@ describe('cycles of dependencies', () => {
     ])
   })
 
-  it('are told of with session and real-time order where only those close them, and named for the latter first', () => {
+  it('reports session and real-time variants when only those edges close the cycle', () => {
     const stale = factsOf({
       transactions: [
         { session: 'a', began: 0, ended: 1 },
@@ -264,7 +264,7 @@ describe('cycles of dependencies', () => {
     ])
   })
 
-  it('know their key where they have only one', () => {
+  it('sets the key only when all edges share it', () => {
     const ofOne = cycleAnomalies(factsOf({ transactions: 2, keys: { y: {}, x: { order: [0, 1] } }, reads: [[0, 'x', 1]] }), {
       order: 'none',
     })
@@ -273,7 +273,7 @@ describe('cycles of dependencies', () => {
     expect(ofTwo.map(({ key }) => key)).toEqual([-1])
   })
 
-  it('are at most as many of a name as asked for, the shortest first, no two the same', () => {
+  it('returns at most cyclesMax distinct cycles per name, shortest first', () => {
     const rings = ['0 ww 1 ww 2 ww 3 ww 0', '4 ww 5 ww 4', '6 ww 7 ww 8 ww 6', '9 ww 10 ww 9']
     const facts = factsOf({ transactions: 11, extra: rings.flatMap(chain) })
     const lengths = (cyclesMax?: number): number[] =>
@@ -283,7 +283,7 @@ describe('cycles of dependencies', () => {
     expect(lengths(9)).toEqual([2, 2, 3, 4])
   })
 
-  it('are patterns also where session order goes through a transaction that is elsewhere in the cycle', () => {
+  it('finds a pattern whose session order passes through another transaction of the cycle', () => {
     const edges: [number, EdgeKind, number][] = [
       [4, rw, 0],
       [0, rt, 1],
@@ -299,7 +299,7 @@ describe('cycles of dependencies', () => {
     expect(found(facts, 'real-time')).toContain('write-skew-realtime')
   })
 
-  it('are found through writes that nobody has placed, and do not show how', () => {
+  it('finds cycles through unordered writes without exposing helper nodes', () => {
     const many = Array.from({ length: 12 }, (_, t) => t)
     const facts = factsOf({
       transactions: 24,
@@ -318,24 +318,24 @@ describe('cycles of dependencies', () => {
   })
 })
 
-describe('the one cycle of its class', () => {
+describe('cycle search in large graphs', () => {
   const size = 20_000
-  /** One component: write skews between neighbours in a row. No cycle has fewer than two anti-dependencies, and two are always adjacent. */
+  /** One component made of write skews between neighbours. Every cycle in it has adjacent rw edges. */
   const skews: Edge[] = Array.from({ length: size }, (_, t): Edge[] => [
     { from: t, to: t + 1, kind: rw, key: 0 },
     { from: t + 1, to: t, kind: rw, key: 1 },
   ]).flat()
   const withEdges = (...extra: readonly Edge[]): Facts => factsOf({ transactions: size + 20, extra: [...skews, ...extra] })
 
-  it('is found in a large component of others, and not claimed without it', () => {
+  it('reports G-single in a large component only when one exists', () => {
     expect(found(withEdges())).toEqual(['G2-item', 'write-skew'])
-    // Paths of reads forwards and writes backwards, which close nothing.
+    // Forward wr edges alone close no G-single cycle.
     const forwards = Array.from({ length: 500 }, (_, i) => ({ from: 3 * i, to: 3 * i + 2, kind: wr, key: 0 }) as const)
     expect(found(withEdges(...forwards))).toEqual(['G2-item', 'write-skew'])
     expect(found(withEdges(...forwards, { from: 7002, to: 7001, kind: ww, key: 0 }))).toContain('G-single')
   })
 
-  it('is G-single by a path back through many transactions', () => {
+  it('finds a G-single cycle with a long return path', () => {
     const path = chain(`${size} wr ${size + 1} wr ${size + 2} ww ${size + 3} wr ${size + 4}`)
     const back: Edge = { from: size + 4, to: size, kind: rw, key: 2 }
     const anomalies = cycleAnomalies(withEdges(...path, back), { order: 'none' })
@@ -344,7 +344,7 @@ describe('the one cycle of its class', () => {
     ])
   })
 
-  it('is G-nonadjacent among many that have adjacent anti-dependencies', () => {
+  it('finds the only G-nonadjacent cycle among many G2-item cycles', () => {
     const fork = chain(`${size + 1} wr ${size + 2} rw ${size + 3} ww ${size + 4} rw ${size + 1}`)
     const bridge = chain(`0 rw ${size + 1} rw 0`)
     const all = cycleAnomalies(withEdges(...fork, ...bridge), { order: 'none' })
@@ -353,8 +353,8 @@ describe('the one cycle of its class', () => {
     ])
   })
 
-  it('is G2-item where two anti-dependencies are adjacent in only a few of many places', () => {
-    // Each of the first nodes leads to `center`, and that to them by way of a to c. It leads to d too, but from there only back to it.
+  it('finds G2-item when few of many rw edges are adjacent on a simple cycle', () => {
+    // The first nodes each lead to `center`, which leads back to them through a, b and c. The path through d returns only to `center`.
     const many = 701
     const [center, a, b, c, d, e, f, g] = Array.from({ length: 8 }, (_, i) => many + i) as [
       number,
@@ -375,7 +375,7 @@ describe('the one cycle of its class', () => {
     expect(found(factsOf({ transactions: many + 8, extra: edges }))).toEqual(['G2-item'])
   })
 
-  it('is one of a long session or of a long time, with nothing on the way', () => {
+  it('collapses a long session or real-time path into one edge', () => {
     const transactions = Array.from({ length: 50_000 }, (_, t) => ({ session: t % 2, began: 2 * t, ended: 2 * t + 1 }))
     const facts = factsOf({ transactions, keys: { x: { order: [49_999, 0] } } })
     const anomalies = cycleAnomalies(facts, { order: 'real-time' })

@@ -27,7 +27,7 @@ function rotations<T>(all: readonly T[]): T[][] {
 
 const sequences = fc.array(fc.constantFrom<EdgeKind>(ww, wr, rw, so, rt), { minLength: 2, maxLength: 7, size: 'max' })
 
-/** Of each class without a variant: what besides rw it may have, what it must have, and what is read first. */
+/** The automaton parameters of each plain cycle class. */
 const bases: readonly [name: string, policy: AntiDependencies, allowed: number, required: readonly number[], first: number][] = [
   ['G0', 'none', ww, [], ww],
   ['G1c', 'none', ww | wr, [wr], wr],
@@ -36,7 +36,7 @@ const bases: readonly [name: string, policy: AntiDependencies, allowed: number, 
   ['G2-item', 'adjacent', ww | wr, [], rw],
 ]
 
-describe('the class of a cycle', () => {
+describe('cycle classification', () => {
   it.each<[string, EdgeKind[]]>([
     ['G0', [ww, ww]],
     ['G1c', [ww, wr]],
@@ -48,13 +48,13 @@ describe('the class of a cycle', () => {
     ['G1c-realtime', [wr, so, rt]],
     ['G-nonadjacent-session', [so, rw, ww, rw]],
     ['G2-item-realtime', [rw, rw, rt]],
-  ])('is %s', (name, kinds) => {
+  ])('classifies every rotation as %s', (name, kinds) => {
     for (const rotation of rotations(kinds)) expect(classOfCycle(cycleOf(rotation))).toBe(name)
   })
 })
 
-describe('the automaton of a class', () => {
-  it.each(bases)('%s reads the cycles of the class, from some edge on, and no others', (name, policy, allowed, required, first) => {
+describe('cycle automata', () => {
+  it.each(bases)('%s accepts some rotation of a cycle exactly when it is in the class', (name, policy, allowed, required, first) => {
     let read = 0
     fc.assert(
       fc.property(sequences, (kinds) => {
@@ -76,7 +76,7 @@ describe('the automaton of a class', () => {
     expect(read).toBeGreaterThan(5)
   })
 
-  it('stays where it is on the way through helper nodes', () => {
+  it('keep their state on edges that leave helper nodes', () => {
     for (const [, policy, allowed, required, first] of bases) {
       const automaton = cycleAutomaton(policy, allowed | so | rt, [...required, rt], first)
       for (let state = 0; state < automaton.states; state++)
@@ -84,7 +84,7 @@ describe('the automaton of a class', () => {
     }
   })
 
-  it('of any cycle with an anti-dependency reads them all', () => {
+  it('accept any number of rw edges under the policy "some"', () => {
     const automaton = cycleAutomaton('some', ww | wr, [])
     for (const kinds of [
       [rw, rw],
@@ -95,7 +95,7 @@ describe('the automaton of a class', () => {
     expect(accepts(automaton, [rw, so])).toBe(false)
   })
 
-  it('of a pattern reads that alone', () => {
+  it('accept only the exact edge sequence of a pattern', () => {
     const automaton = patternAutomaton([{ kind: rw }, { kind: wr }, { kind: rw }, { kind: wr }])
     expect(accepts(automaton, [rw, wr, rw, wr])).toBe(true)
     expect(accepts(automaton, [rw, through | rw, wr, rw, wr, through | rt])).toBe(true)
@@ -108,7 +108,7 @@ describe('the automaton of a class', () => {
       expect(accepts(automaton, kinds)).toBe(false)
   })
 
-  it('of a pattern reads more orders than one where they may stand, and one that is required somewhere', () => {
+  it('allow session and real-time edges only at spread points, and enforce the required kind', () => {
     const edges = [{ kind: rw }, { kind: wr, isSpread: true }, { kind: rw }, { kind: wr, isSpread: true }]
     const session = patternAutomaton(edges, so, so)
     for (const kinds of [

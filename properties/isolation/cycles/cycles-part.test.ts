@@ -7,13 +7,13 @@ import { factsOf } from '../testing/facts-of.ts'
 import { cyclicPart, through } from './cycles-part.ts'
 import { dependencyGraph, startCommitGraph } from './dependency-graph.ts'
 
-describe('the cyclic part of a graph', () => {
-  it('is nothing where there is no cycle', () => {
+describe('the cyclic subgraph', () => {
+  it('is null for an acyclic graph', () => {
     const facts = factsOf({ transactions: 3, keys: { x: { order: [0, 1, 2] } } })
     expect(cyclicPart(dependencyGraph(facts, 'none'))).toBeNull()
   })
 
-  it('has what is on a cycle, with kinds and keys, and knows what it was', () => {
+  it('keeps the edges on cycles with their kinds, keys and original node indices', () => {
     const facts = factsOf({ transactions: 6, keys: { x: { order: [5, 2, 3] }, y: { order: [4, 3, 2] }, z: { order: [1, 0, 5] } } })
     const part = cyclicPart(dependencyGraph(facts, 'none'))
     expect([...(part?.original ?? [])]).toEqual([2, 3])
@@ -27,7 +27,7 @@ describe('the cyclic part of a graph', () => {
     })
   })
 
-  it('tells what comes from helper nodes from what leads into them', () => {
+  it('flags edges that leave helper nodes, but not those that enter them', () => {
     const facts = factsOf({
       transactions: [
         { began: 0, ended: 1 },
@@ -42,7 +42,7 @@ describe('the cyclic part of a graph', () => {
     expect([...(part?.graph.kind ?? [])]).toEqual([rt, ww, rt | through])
   })
 
-  it('has as much of snapshot isolation as the whole, also where anti-dependencies go through helper nodes', () => {
+  it('preserves the snapshot isolation verdict when rw edges pass through helper nodes', () => {
     const all = Array.from({ length: 16 }, (_, t) => t)
     const node = fc.constantFrom(...all)
     const readers = fc.shuffledSubarray(all, { minLength: 6 })

@@ -24,7 +24,7 @@ function found(graph: Csr, kinds: number, required: number, max = Number.POSITIV
   return all
 }
 
-/** By going along all edges from the target, remembering for each node whether a required edge was on the way. */
+/** The reference: searches from each rw edge's target, tracking whether a required edge has been traversed. */
 function expected(graph: Csr, kinds: number, required: number): number[] {
   return [...graph.to.keys()].filter((first) => {
     if (graph.kind[first] !== rw) return false
@@ -44,8 +44,8 @@ function sorted(numbers: readonly number[]): number[] {
   return [...numbers].sort((a, b) => a - b)
 }
 
-describe('anti-dependencies that close a cycle by themselves', () => {
-  it('are exactly those whose target reaches their source, with a required edge if one is asked for', () => {
+describe('the search for G-single edges', () => {
+  it('finds exactly the rw edges whose target reaches their source, through the required kind if any', () => {
     const node = fc.nat({ max: 11 })
     const lines = fc.array(fc.tuple(node, node, fc.constantFrom(ww, wr, rw, rw, so)), { maxLength: 30, size: 'max' })
     const questions = fc.constantFrom([ww | wr, 0], [ww | wr | so, 0], [ww | wr | so, so])
@@ -65,9 +65,9 @@ describe('anti-dependencies that close a cycle by themselves', () => {
     expect(some).toBeGreaterThan(100)
   })
 
-  it('are found among many more targets than are asked about at once, across long distances', () => {
+  it('handles more than 32 targets and long return paths', () => {
     const size = 300
-    // A path forwards; each node is read back from by one before it, or by one after it, which closes a cycle.
+    // A forward ww path, plus rw edges in both directions. The backward ones close a cycle.
     const path = Array.from({ length: size - 1 }, (_, t): Line => [t, t + 1, ww])
     const back = Array.from({ length: size }, (_, t): Line => [t, (7 * t) % size, rw])
     const graph = csrOf(size, [...path, ...back.filter(([from, to]) => from !== to)])
@@ -76,7 +76,7 @@ describe('anti-dependencies that close a cycle by themselves', () => {
     expect(closing.length).toBeGreaterThan(64)
   })
 
-  it('are told apart from those that only might, in a large component', () => {
+  it('rejects candidates that close no cycle in a large component', () => {
     const size = 400
     const node = fc.nat({ max: size - 1 })
     const forwards = fc.array(fc.tuple(node, fc.integer({ min: 1, max: 40 })), { minLength: 500, maxLength: 500 })
@@ -96,7 +96,7 @@ describe('anti-dependencies that close a cycle by themselves', () => {
     )
   })
 
-  it('are told of until that is enough', () => {
+  it('stops when the callback returns false', () => {
     const graph = csrOf(4, [
       [0, 1, ww],
       [1, 0, rw],

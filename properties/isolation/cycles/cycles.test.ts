@@ -16,7 +16,9 @@ const names: Readonly<Record<number, string>> = {
   [through | rt]: 'rt>',
 }
 
-/** Edges as text: "0 ww 1", with a key "0 ww x 1"; nodes from `transactions` on are helpers. Nodes are called ten times their number plus 10. */
+/**
+ * Parses edges such as "0 ww 1" or, with a key, "0 ww x 1". Nodes from `transactions` on are helpers. Node n has original index 10n + 10.
+ */
 function partOf(transactions: number, nodes: number, ...lines: readonly string[]): CyclicPart {
   const list = new EdgeList()
   for (const line of lines) {
@@ -52,12 +54,12 @@ function walk(text: string): CycleStep[] {
 describe('the search for a cycle through an edge', () => {
   const single = cycleAutomaton('one', ww | wr, [])
 
-  it('finds a shortest one, that edge last, in the numbers of the whole graph', () => {
+  it('returns a shortest cycle in original indices, with the start edge last', () => {
     const part = partOf(5, 5, '0 rw 1', '1 ww 2', '2 ww 3', '3 wr 0', '1 wr 4', '4 ww 0')
     expect(shown(new CycleSearch(part).through(0, single, one(5)))).toBe('20 wr 50 ww 10 rw')
   })
 
-  it('takes the edges only that the class allows', () => {
+  it('follows only the edge kinds that the class allows', () => {
     const part = partOf(4, 4, '0 rw 1', '1 rw 0', '1 so 0', '1 ww 2', '2 ww 3', '3 ww 0')
     expect(shown(new CycleSearch(part).through(0, single, one(4)))).toBe('20 ww 30 ww 40 ww 10 rw')
     const session = cycleAutomaton('one', ww | wr | so, [so])
@@ -66,12 +68,12 @@ describe('the search for a cycle through an edge', () => {
     expect(new CycleSearch(nothing).through(0, single, one(2))).toBeNull()
   })
 
-  it('stays in the component of the edge', () => {
+  it("stays within the start edge's component", () => {
     const part = partOf(3, 3, '0 rw 1', '1 ww 2', '2 ww 0')
     expect(new CycleSearch(part).through(0, single, Int32Array.of(0, 0, 1))).toBeNull()
   })
 
-  it('passes helper nodes at no cost and without a trace', () => {
+  it('does not count helper nodes or include them in the result', () => {
     const part = partOf(4, 8, '0 rw 1', '1 rt 4', '4 rt> 5', '5 rt> 6', '6 rt> 7', '7 rt> 0', '1 ww 2', '2 ww 0', '3 ww 3')
     const realTime = cycleAutomaton('one', ww | wr | rt, [])
     expect(shown(new CycleSearch(part).through(0, realTime, one(8)))).toBe('20 rt 10 rw')
@@ -79,7 +81,7 @@ describe('the search for a cycle through an edge', () => {
     expect(shown(new CycleSearch(first).through(0, single, one(4)))).toBe('20 ww 10 rw')
   })
 
-  it('asks for another key where two reads must be of different ones', () => {
+  it("enforces a pattern's constraint that keys differ", () => {
     const skew = patternAutomaton([{ kind: rw }, { kind: rw, key: 'other' }])
     const same = partOf(2, 2, '0 rw x 1', '1 rw x 0')
     expect(new CycleSearch(same).through(0, skew, one(2))).toBeNull()
@@ -90,7 +92,7 @@ describe('the search for a cycle through an edge', () => {
     ])
   })
 
-  it('asks for the same key where two must be of one', () => {
+  it("enforces a pattern's constraint that keys match", () => {
     const fork = patternAutomaton([{ kind: rw }, { kind: wr, key: 'first' }, { kind: rw, key: 'other' }, { kind: wr, key: 'previous' }])
     const sameNever = partOf(4, 4, '0 rw x 1', '1 wr z 2', '2 rw y 3', '3 wr y 0')
     expect(new CycleSearch(sameNever).through(0, fork, one(4))).toBeNull()
@@ -98,7 +100,7 @@ describe('the search for a cycle through an edge', () => {
     expect(new CycleSearch(sameThroughout).through(0, fork, one(4))).toBeNull()
     for (const others of [
       [],
-      // Other edges between the same transactions come first, and lead nowhere.
+      // Add parallel edges that are tried first but are dead ends.
       ['1 wr z 2', '2 rw z 3', '3 wr u 0'],
       ['2 rw u 3', '2 rw z 3'],
     ]) {
@@ -107,16 +109,16 @@ describe('the search for a cycle through an edge', () => {
     }
   })
 
-  it('finds a simple cycle where the shortest closed walk is none', () => {
-    // By way of 2, the session edge 2 - 3 - 2 makes a walk of five that comes to 2 twice; the simple cycle takes six.
+  it('finds a simple cycle when the shortest closed walk is not simple', () => {
+    // The session edge from 2 to 3 gives a five-edge walk that visits 2 twice.
     const part = partOf(7, 7, '0 rw 1', '1 ww 2', '2 so 3', '3 ww 2', '2 ww 0', '1 ww 4', '4 so 5', '5 ww 6', '6 ww 0', '1 ww 0')
     const session = cycleAutomaton('one', ww | wr | so, [so])
     expect(shown(new CycleSearch(part).through(0, session, one(7)))).toBe('20 ww 50 so 60 ww 70 ww 10 rw')
   })
 
-  it('does not come back between two adjacent anti-dependencies, however many ways back there are', () => {
+  it('does not revisit the node between two adjacent rw edges, however many paths return to it', () => {
     const layers = 20
-    // From 2 by two ways in each layer, and at last to 1.
+    // Each layer offers two routes from node 2 back to node 1.
     const ways = Array.from({ length: layers }, (_, i) => {
       const [at, left, right, next] = [i === 0 ? 2 : 3 * i + 5, 3 * i + 6, 3 * i + 7, i === layers - 1 ? 1 : 3 * i + 8]
       return [`${at} ww ${left}`, `${at} ww ${right}`, `${left} ww ${next}`, `${right} ww ${next}`]
@@ -128,7 +130,7 @@ describe('the search for a cycle through an edge', () => {
     expect(shown(cycle)).toBe('20 rw 30 ww 40 ww 50 ww 60 ww 10 rw')
   })
 
-  it('forgets one search before the next, and counts what all have looked at', () => {
+  it('resets its state between searches and accumulates the count of edges examined', () => {
     const part = partOf(3, 3, '0 rw 1', '1 ww 2', '1 ww 0', '2 ww 0')
     const search = new CycleSearch(part)
     const many = cycleAutomaton('nonadjacent', ww | wr, [])
@@ -140,20 +142,20 @@ describe('the search for a cycle through an edge', () => {
   })
 })
 
-describe('a closed walk', () => {
-  it('is cut to a simple cycle of its class', () => {
+describe('simpleCycle', () => {
+  it('reduces a closed walk to a simple cycle of the same class', () => {
     expect(shown(simpleCycle(walk('1 ww 2 ww 3 ww 2 wr')))).toBe('1 ww 2 wr')
     expect(shown(simpleCycle(walk('1 ww 2 wr 3 ww 2 ww')))).toBe('2 wr 3 ww')
     expect(shown(simpleCycle(walk('1 ww 2 ww')))).toBe('1 ww 2 ww')
   })
 
-  it('is of no use where no part is of its class', () => {
+  it("returns null when no sub-cycle has the walk's class", () => {
     expect(simpleCycle(walk('1 rw 2 so 3 ww 2 ww'))).toBeNull()
   })
 })
 
-describe('the source of an edge', () => {
-  it('is the node whose row it is in', () => {
+describe('sourceOf', () => {
+  it('returns the node whose row contains the edge', () => {
     const { graph } = partOf(4, 4, '1 ww 0', '1 ww 2', '3 ww 0')
     expect([0, 1, 2].map((edge) => sourceOf(edge, graph.from))).toEqual([1, 1, 3])
   })

@@ -12,14 +12,14 @@ import { dependencyGraph, startCommitGraph } from './dependency-graph.ts'
 
 const names: Readonly<Record<EdgeKind, string>> = { [ww]: 'ww', [wr]: 'wr', [rw]: 'rw', [so]: 'so', [rt]: 'rt' }
 
-/** Every dependency of one transaction on another, in words: "0 ww x 1". */
+/** Formats every transaction-to-transaction dependency, such as "0 ww x 1". */
 function dependencies(facts: Facts, order: LevelOrder): string[] {
   return dependenciesOf(dependencyGraph(facts, order))
     .map(({ from, to, kind, key }) => `${from} ${names[kind]}${key === -1 ? '' : ` ${facts.table.keys[key]}`} ${to}`)
     .sort()
 }
 
-/** As level.ts and graph/dependencies.ts have it, word by word. */
+/** Computes the dependencies directly from the definitions in level.ts and graph/dependencies.ts. */
 function expected(facts: Facts, order: LevelOrder): string[] {
   const { table, slotsFrom, writer, place, readsFrom, readSlot, readKey, happened } = facts
   const found = new Set<string>()
@@ -28,7 +28,7 @@ function expected(facts: Facts, order: LevelOrder): string[] {
   }
   const slotsOf = (key: number) =>
     [...writer.keys()].filter((slot) => slot >= (slotsFrom[key] as number) && slot < (slotsFrom[key + 1] as number))
-  /** The slots that may come next after one, of those that one transaction did not write. */
+  /** Returns the slots that may directly follow `slot`, excluding the reader's own. */
   const nextOf = (key: number, slot: number, reader: number): number[] => {
     const later = slotsOf(key).filter((other) => writer[other] !== reader && (place[other] === -1 || slot === initialSlot || other > slot))
     const placed = later.filter((other) => place[other] !== -1)
@@ -56,12 +56,12 @@ function expected(facts: Facts, order: LevelOrder): string[] {
 }
 
 describe('the dependency graph', () => {
-  it('orders the writes of a key one after another, and those without a place after the last of them', () => {
+  it('links consecutive ordered writes, and the last of them to each unordered write', () => {
     const facts = factsOf({ transactions: 5, keys: { x: { order: [2, 0], unplaced: [1, 4] }, y: { unplaced: [3, 4] } } })
     expect(dependencies(facts, 'none')).toEqual(['0 ww x 1', '0 ww x 4', '2 ww x 0'])
   })
 
-  it('leads from a writer to its readers, and from them to the next writer, never to themselves', () => {
+  it('adds wr edges to readers and rw edges to the next writer, without self-loops', () => {
     const facts = factsOf({
       transactions: 5,
       keys: { x: { order: [0, 1, 2] }, y: { order: [3] } },
@@ -78,7 +78,7 @@ describe('the dependency graph', () => {
     expect(dependencies(facts, 'none')).toEqual([...ofWrites, ...ofReads].sort())
   })
 
-  it('leads from a reader of what was there before to every write, where none has a place', () => {
+  it('adds rw edges from a reader of the initial version to every writer when none is ordered', () => {
     const facts = factsOf({
       transactions: 4,
       keys: { x: { unplaced: [0, 1, 2] } },
@@ -91,7 +91,7 @@ describe('the dependency graph', () => {
     expect(dependencies(facts, 'none')).toEqual(['0 rw x 1', '0 rw x 2', '2 wr x 1', '3 rw x 0', '3 rw x 1', '3 rw x 2'])
   })
 
-  it('takes further edges, but for loops', () => {
+  it('includes extra edges except self-loops', () => {
     const extra = [
       { from: 1, to: 0, kind: ww, key: 0 },
       { from: 1, to: 1, kind: ww, key: 0 },
@@ -100,7 +100,7 @@ describe('the dependency graph', () => {
     expect(dependencies(facts, 'none')).toEqual(['1 ww x 0'])
   })
 
-  it('has the order of sessions and of real time as asked, in which an unknown outcome precedes nothing', () => {
+  it('adds the requested client order, with no real-time edge out of an indeterminate transaction', () => {
     const facts = factsOf({
       transactions: [
         { session: 'a', began: 0, ended: 3 },
@@ -118,7 +118,7 @@ describe('the dependency graph', () => {
     expect(dependencies(facts, 'real-time')).toEqual([...ofTime, ...ofSessions].sort())
   })
 
-  it('is what its definition says', () => {
+  it('matches the definition on random facts', () => {
     fc.assert(
       fc.property(
         arbitraryFacts({ count: 6, keys: 3, readsMax: 3, writesMax: 3 }),
@@ -131,7 +131,7 @@ describe('the dependency graph', () => {
     )
   })
 
-  it('has the same order of real time whether positions are those of events or far apart', () => {
+  it('has the same real-time order for dense and sparse positions', () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(fc.nat({ max: 20 }), fc.nat({ max: 9 })), { minLength: 2, maxLength: 8 }), (lengths) => {
         const [near, far] = [1, 10_000].map((scale) =>
@@ -143,7 +143,7 @@ describe('the dependency graph', () => {
     )
   })
 
-  it('stays linear where many have read a key before it was written and many wrote it, some both', () => {
+  it('stays linear with many readers of an initial version and many unordered writers', () => {
     const many = 60
     const both = 20
     const facts = factsOf({
@@ -156,7 +156,7 @@ describe('the dependency graph', () => {
     expect(dependencies(facts, 'none')).toEqual(expected(facts, 'none'))
   })
 
-  it('stays linear in real time where everything precedes everything', () => {
+  it('stays linear when real-time order is total', () => {
     const facts = factsOf({ transactions: Array.from({ length: 200 }, (_, t) => ({ began: 2 * t, ended: 2 * t + 1 })) })
     const graph = dependencyGraph(facts, 'real-time')
     expect(graph.csr.to.length).toBeLessThan(3 * 200)
@@ -164,8 +164,8 @@ describe('the dependency graph', () => {
   })
 })
 
-describe('the graph of starts and commits', () => {
-  it('is acyclic exactly if dependencies, each with at most one anti-dependency after it, are', () => {
+describe('the start/commit graph', () => {
+  it('is acyclic exactly when D ; RW? is', () => {
     let cyclic = 0
     fc.assert(
       fc.property(

@@ -7,7 +7,7 @@ import { written } from '../testing/written-transactions.ts'
 import { anomalyDocument } from './anomaly-document.ts'
 import { type Story, storyOf, storyOfCycle } from './explain.ts'
 
-it('a cycle is told as plain data, with its reasons and its proof in words', () => {
+it('exports a cycle as JSON data with justifications and explanation text', () => {
   const document = anomalyDocument(
     storyIn(`
       s1 4-9: a x 4, a y 3
@@ -56,7 +56,7 @@ it('a cycle is told as plain data, with its reasons and its proof in words', () 
   expect(JSON.parse(JSON.stringify(document))).toEqual(document)
 })
 
-it('all steps are told, also those that the words leave out, and what nobody knows has no value', () => {
+it('exports elided steps too, and omits the value of a read with an unknown result', () => {
   const { transactions, cycle } = anomalyDocument(storyIn('s1: r p ?, r q nil, w a 1, w b 1, w c 1, w d 1, r x 1\ns2 aborted: w x 1'))
   expect(cycle).toEqual([])
   expect(transactions).toMatchObject([
@@ -65,7 +65,7 @@ it('all steps are told, also those that the words leave out, and what nobody kno
   ])
 })
 
-it('edges of sessions and of real time have no key', () => {
+it('omits the key of session and real-time edges', () => {
   const { facts } = infer(tableOf(written('s1 0-1: w x 1\ns1 2-3: w x 2')))
   const cycle = [
     { transaction: 0, kind: so, key: -1 },
@@ -78,7 +78,7 @@ it('edges of sessions and of real time have no key', () => {
   ])
 })
 
-/** What is found first. */
+/** Explains the first anomaly found in a history. */
 function storyIn(history: string): Story {
   const { facts, anomalies } = infer(tableOf(written(history)))
   const [anomaly] = [...anomalies.filter(({ name }) => name !== 'fractured-read'), ...cycleAnomalies(facts, { order: 'session' })]

@@ -16,8 +16,8 @@ const readSkew = `
   s1 4-9: a x 4, a y 3
   s2 5-8: r x [4], r y []`
 
-describe('a picture in DOT', () => {
-  it('has transactions with their steps, and edges between the steps that prove them', () => {
+describe('DOT diagrams', () => {
+  it("list each transaction's steps and attach edges to their witness steps", () => {
     expect(cycleDot(storyIn(written(readSkew)))).toBe(
       [
         'digraph {',
@@ -35,7 +35,7 @@ describe('a picture in DOT', () => {
     )
   })
 
-  it('has what else the transactions have to do with each other, thin', () => {
+  it('draw dependencies outside the proof as thin edges', () => {
     const table = tableOf(written('s1: w x 1, w z 1\ns1: r x nil, r z 1'))
     const { facts } = infer(table)
     const cycle = [
@@ -50,20 +50,20 @@ describe('a picture in DOT', () => {
     ])
   })
 
-  it('has no edges where no cycle is needed and nothing is read from one another', () => {
+  it('have no edges for an anomaly of a single transaction', () => {
     const dot = cycleDot(storyIn(written('s1: r x 7')))
     expect(dot).not.toContain('->')
     expect(dot).toContain('T1 [label="T1 = transaction 1 of process s1|<s0> read x 7"]')
   })
 
-  it('leaves out steps that do not matter', () => {
+  it('elide the irrelevant steps of long transactions', () => {
     const dot = cycleDot(storyIn(written('s1: a p 1, a q 1, a r 1, a s 1, a t 1, a x 4, a y 3\ns2: r x [4], r y []')))
     expect(dot).toContain('T1 [label="T1 = transaction 1 of process s1|…|<s5> append x 4|<s6> append y 3"]')
   })
 })
 
-describe('a picture in Mermaid', () => {
-  it('has transactions with their steps, and thick edges for the proof', () => {
+describe('Mermaid diagrams', () => {
+  it("list each transaction's steps and draw the proof with thick edges", () => {
     expect(cycleMermaid(storyIn(written(readSkew)))).toBe(
       [
         '---',
@@ -82,7 +82,7 @@ describe('a picture in Mermaid', () => {
   })
 })
 
-/** Names and values that mean something in one of the languages. */
+/** Strings with special meaning in DOT or Mermaid. */
 const oddTexts = [
   '"',
   '\\',
@@ -121,13 +121,13 @@ function oddHistory(key: string, value: Value): Transaction[] {
 
 const odd = fc.oneof(fc.constantFrom(...oddTexts), fc.string({ unit: 'binary' }), fc.string())
 
-describe('texts of any characters', () => {
-  it('stay within their labels in DOT: quotes, fields and ports are escaped', () => {
+describe('diagram labels with arbitrary characters', () => {
+  it('escape quotes, field separators and ports in DOT', () => {
     expect(dotEscaped('a "b" {c|d} <e> \\ & f  g\nh')).toBe('a \\"b\\" \\{c\\|d\\} \\<e\\> \\\\ &amp; f \\ g\\nh')
     fc.assert(
       fc.property(odd, odd, (key, value) => {
         const dot = cycleDot(storyIn(oddHistory(key, value)))
-        // Every line is a statement of its own, whose strings are closed.
+        // Every line must be a complete statement with closed strings.
         const statement =
           /^( {2}(label|T\d+ \[label|T\d+:s\d+ -> T\d+:s\d+ \[label)="(\\.|[^"\\\n])*"(\]|, .*\])?| {2}(rankdir|node|edge).*|digraph \{|\}|)$/u
         expect(dot.split('\n').filter((line) => !statement.test(line))).toEqual([])
@@ -138,7 +138,7 @@ describe('texts of any characters', () => {
     )
   })
 
-  it('stay within their labels in Mermaid: only letters, digits and plain punctuation are left as they are', () => {
+  it('escape everything except letters, digits and plain punctuation in Mermaid', () => {
     expect(mermaidEscaped('read x "a|b" {#1;} <c> `d`: [é]')).toBe(
       'read x #34;a#124;b#34; #123;#35;1#59;#125; #60;c#62; #96;d#96;#58; #91;é#93;',
     )
@@ -155,7 +155,7 @@ describe('texts of any characters', () => {
     )
   })
 
-  it('are read by Graphviz', async () => {
+  it('are accepted by Graphviz', async () => {
     const graphviz = await instance()
     for (const text of oddTexts) {
       const { status, errors } = graphviz.render(cycleDot(storyIn(oddHistory(text, text))), { format: 'canon' })
@@ -165,12 +165,12 @@ describe('texts of any characters', () => {
   })
 })
 
-it('a picture is the same whenever it is drawn', () => {
+it('diagrams are deterministic', () => {
   const draw = (): string[] => [cycleDot, cycleMermaid].map((picture) => picture(storyIn(written(readSkew))))
   expect(draw()).toEqual(draw())
 })
 
-/** What is found first, cycles before others. */
+/** Explains the first anomaly found, preferring cycles. */
 function storyIn(transactions: readonly Transaction[]): Story {
   const { facts, anomalies } = infer(tableOf(transactions))
   const [anomaly] = [...cycleAnomalies(facts, { order: 'session' }), ...anomalies]

@@ -7,76 +7,76 @@ import { written } from '../testing/written-transactions.ts'
 import { type Reason, reasonOf } from './explain-edges.ts'
 import { Cast } from './transaction-labels.ts'
 
-describe('a wr edge', () => {
-  it('is what the second observed of an append', () => {
+describe('the justification of a wr edge', () => {
+  it('cites the append that the reader observed', () => {
     expect(clause([0, wr, 1, 'x'], 's1: a x 4', 's2: r x [4]')).toBe("T2 observed T1's append of 4 to x")
   })
 
-  it('is what the second read of a write', () => {
+  it('cites the write that the reader observed', () => {
     expect(clause([0, wr, 1, 'x'], 's1: w x 4', 's2: r x 4')).toBe('T2 read x as 4, which T1 wrote')
   })
 
-  it('leaves aside what the reader appended itself, and what was aborted', () => {
+  it("ignores the reader's own appends and aborted ones", () => {
     expect(clause([0, wr, 1, 'x'], 's1: a x 4', 's2: a x 6, r x [4 5 6]', 's3 aborted: a x 5')).toBe("T2 observed T1's append of 4 to x")
   })
 })
 
-describe('an rw edge', () => {
-  it('is an append after what the first read', () => {
+describe('the justification of an rw edge', () => {
+  it('cites an append that follows the list that was read', () => {
     expect(clause([0, rw, 1, 'y'], 's1: r y [1]', 's2: a y 2', 's3: a y 1', 's4: r y [1 2]')).toBe(
       'T1 read y as [1], and T2 appended 2 after it',
     )
   })
 
-  it('is an append that nobody has seen', () => {
+  it('cites an append that no read observed', () => {
     expect(clause([0, rw, 1, 'y'], 's1: r y [1]', 's2: a y 2', 's3: a y 1')).toBe('T1 read y as [1], and T2 appended 2 after it')
   })
 
-  it('is the first of several appends that were missed', () => {
+  it('cites the first of several missed appends', () => {
     expect(clause([0, rw, 1, 'y'], 's1: r y [1]', 's2: a y 2, a y 3', 's3: a y 1', 's4: r y [1 2 3]')).toBe(
       'T1 read y as [1], and T2 appended 2 after it',
     )
   })
 
-  it('is whatever was appended, where the first read an empty list', () => {
+  it('cites the append when the read returned an empty list', () => {
     expect(clause([0, rw, 1, 'x'], 's1: r x []', 's2: a x 5')).toBe('T1 read x before anything was appended to it, and T2 appended 5')
   })
 
-  it('is whatever was written, where the first read what was there before', () => {
+  it('cites the write when the read returned the initial version', () => {
     expect(clause([0, rw, 1, 'x'], 's1: r x nil', 's2: w x 5')).toBe('T1 read x before anything was written to it, and T2 wrote 5')
   })
 
-  it('is a write over what both read', () => {
+  it('cites the overwrite of a version that both transactions read', () => {
     expect(clause([0, rw, 1, 'x'], 's1: r x 1', 's2: r x 1, w x 2', 's3: w x 1')).toBe(
       "T1 read x as 1, which T3 wrote and T2 overwrote with 2 (T2 had read T3's value before it wrote its own)",
     )
   })
 
-  it('is of the read that saw less, where the first read a key more than once', () => {
+  it('uses the older read when a transaction read the key twice', () => {
     expect(clause([0, rw, 1, 'x'], 's1: r x [1 2], r x [1]', 's2: a x 2', 's3: a x 1')).toBe('T1 read x as [1], and T2 appended 2 after it')
   })
 })
 
-describe('a ww edge', () => {
-  it('is told with the read that has both appends, and its reader', () => {
+describe('the justification of a ww edge', () => {
+  it('cites a read that contains both appends', () => {
     expect(clause([0, ww, 1, 'x'], 's1: a x 3', 's2: a x 4', 's3: r x [3]', 's4: r x [3 4]')).toBe(
       "T1's append of 3 to x comes before T2's of 4 (T3 read x as [3 4])",
     )
   })
 
-  it('prefers a reader that is spoken of anyway', () => {
+  it('prefers a reader that the explanation already mentions', () => {
     expect(clause([0, ww, 1, 'x'], 's1: a x 3', 's2: a x 4, r x [3 4]', 's0: r x [3 4]')).toBe(
       "T1's append of 3 to x comes before T2's of 4 (T2 read x as [3 4])",
     )
   })
 
-  it('is told with a read that has them in this order', () => {
+  it('skips a read that lacks the earlier append', () => {
     expect(clause([0, ww, 1, 'x'], 's1: a x 3', 's2: a x 4, r x [4]', 's3: r x [3 4]')).toBe(
       "T1's append of 3 to x comes before T2's of 4 (T3 read x as [3 4])",
     )
   })
 
-  it('is of neighbours, where appends of two transactions are mixed', () => {
+  it('cites adjacent elements when the appends interleave', () => {
     expect(clause([0, ww, 1, 'x'], 's1: a x 1, a x 3', 's2: a x 2, a x 4', 's3: r x [1 2 3 4]')).toBe(
       "T1's append of 1 to x comes before T2's of 2 (T3 read x as [1 2 3 4])",
     )
@@ -85,19 +85,19 @@ describe('a ww edge', () => {
     )
   })
 
-  it('is of an append that was read and one that was not', () => {
+  it('cites a read of the first append when the second was never observed', () => {
     expect(clause([0, ww, 1, 'x'], 's1: a x 3', 's2: a x 4', 's3: r x [3]')).toBe(
       "T1's append of 3 to x comes before T2's of 4 (T3 read x as [3], and no read contains the second value)",
     )
   })
 
-  it('is of a write over what was read', () => {
+  it('cites the read of a read-modify-write', () => {
     expect(clause([0, ww, 1, 'x'], 's1: w x 3', 's2: r x 3, w x 4')).toBe(
       "T1's write of 3 to x comes before T2's of 4 (T2 had read T1's value before it wrote its own)",
     )
   })
 
-  it('is of writes that real time orders by assumption', () => {
+  it('cites real time when registers are assumed linearizable', () => {
     expect(
       clause([0, ww, 1, 'x'], ['s1 0-9: w x 3', 's2 1-10: w x 4', 's3 2-3: r x 3', 's4 4-5: r x 4'], { versions: 'linearizable' }),
     ).toBe(
@@ -105,28 +105,28 @@ describe('a ww edge', () => {
     )
   })
 
-  it('is of writes that a session orders by assumption', () => {
+  it('cites session order when registers are assumed sequential', () => {
     expect(clause([0, ww, 1, 'x'], ['s1: w x 3', 's2: w x 4', 's1: r x 4'], { versions: 'sequential' })).toBe(
       "T1's write of 3 to x comes before T2's of 4 (T1 wrote the first version and T3 read the second, one process ran T1 first, and x alone is assumed to be sequential)",
     )
   })
 
-  it('is told without a reason where there is none to see', () => {
+  it('omits the reason when there is no evidence for the order', () => {
     expect(clause([0, ww, 1, 'x'], 's1: w x 3', 's2: w x 4')).toBe("T1's write of 3 to x comes before T2's of 4")
   })
 })
 
-describe('an edge of an order', () => {
-  it('is that of a session', () => {
+describe('the justification of a client-order edge', () => {
+  it('names the process for session order', () => {
     expect(clause([0, so, 1], 's3: w x 1', 's3: w x 2')).toBe('process s3 ran T1 first')
   })
 
-  it('is that of real time', () => {
+  it('cites the events for real-time order', () => {
     expect(clause([0, rt, 1], 's1 3-7: w x 1', 's2 9-10: w x 2')).toBe('T1 ended (event 7) before T2 began (event 9)')
   })
 })
 
-describe('the steps that prove an edge', () => {
+describe('the witness steps of an edge', () => {
   it.each<[string, Edge, readonly string[], number, number]>([
     ['the write and the read', [0, wr, 1, 'x'], ['s1: w z 1, w x 4', 's2: r z 1, r x 4'], 1, 3],
     ['the read and the write', [0, rw, 1, 'x'], ['s1: r z nil, r x nil', 's2: r z nil, w x 5'], 1, 3],
@@ -137,8 +137,8 @@ describe('the steps that prove an edge', () => {
   })
 })
 
-describe('values', () => {
-  it('are shortened, and drive no terminal', () => {
+describe('values in explanations', () => {
+  it('are truncated and have control characters escaped', () => {
     const long = 'a'.repeat(100)
     const odd = '\u001b[31m\u202e\n"'
     const table = tableOf([
@@ -150,7 +150,7 @@ describe('values', () => {
     expect(text).toBe(`T2 read "\\u001b[31m\\u{202e}\\n\\"" as ${'a'.repeat(15)}…${'a'.repeat(14)}, which T1 wrote`)
   })
 
-  it('of long lists are left out but for the ends and what matters', () => {
+  it('elide long lists except for their ends and the relevant elements', () => {
     const appends = Array.from({ length: 20 }, (_, i) => `s${i}: a x ${i}`)
     expect(clause([5, ww, 6, 'x'], [...appends, `s20: r x [${Array.from({ length: 20 }, (_, i) => i).join(' ')}]`])).toBe(
       "T1's append of 5 to x comes before T2's of 6 (T3 read x as [0 … 5 6 … 18 19])",

@@ -24,7 +24,7 @@ function text(raw: string): string {
   return all.map((line) => line.slice(indent)).join('\n')
 }
 
-/** T0 and T1 write x; T2 has seen T0's y and reads T1's x; T3 has seen T1's z and reads T0's x. */
+/** T0 and T1 write x. T2 reads y from T0 and x from T1. T3 reads z from T1 and x from T0. */
 const history = `
   s1: w x 3, w y 5
   s2: w x 4, w z 6
@@ -34,7 +34,7 @@ const { facts } = infer(tableOf(written(history)))
 const x = facts.table.keys.indexOf('x')
 const y = facts.table.keys.indexOf('y')
 const z = facts.table.keys.indexOf('z')
-/** If T1's x comes before T0's, T2 overlooks T0's; if T0's comes before T1's, T3 overlooks T1's. */
+/** If T1 wrote x first, T2 missed the write of T0. If T0 wrote first, T3 missed the write of T1. */
 const ifT1First = [
   { transaction: 0, kind: wr, key: y },
   { transaction: 2, kind: rw, key: x },
@@ -44,8 +44,8 @@ const ifT0First = [
   { transaction: 3, kind: rw, key: x },
 ] as const
 
-describe('a proof is told', () => {
-  it('by cases, each within its own, to the end that there is no third', () => {
+describe('the explanation of an order proof', () => {
+  it('indents each case of a split and concludes that both fail', () => {
     const proof: OrderProof = {
       kind: 'either',
       key: x,
@@ -74,7 +74,7 @@ describe('a proof is told', () => {
     )
   })
 
-  it('with the orders that follow, each because of what would be otherwise', () => {
+  it('justifies each derived order by the cycle that its opposite would close', () => {
     const proof: OrderProof = { kind: 'cycle', cycle: ifT0First, orders: [{ key: x, first: 0, second: 1, otherwise: ifT1First }] }
     expect(told(proof, facts)).toBe(
       text(`
@@ -94,7 +94,7 @@ describe('a proof is told', () => {
     )
   })
 
-  it('with cases within cases, and orders that follow from several', () => {
+  it('handles nested cases and orders that follow by transitivity', () => {
     const { facts: three } = infer(tableOf(written('s1: w x 1\ns2: w x 2\ns3: w x 3')))
     const circle = [
       { transaction: 0, kind: ww, key: 0 },
@@ -128,7 +128,7 @@ describe('a proof is told', () => {
     expect(conclusion).toBe('Both orders lead to a contradiction.')
   })
 
-  it('by the read that saw less, of several that a transaction made', () => {
+  it('cites the read that is stale under the assumed order when a transaction made several', () => {
     const { facts: several } = infer(tableOf(written('s1: w x 1\ns2: w x 2\ns3: w x 3\ns4: r x 1, r x 2, r x 3')))
     const cycle = [
       { transaction: 2, kind: wr, key: 0 },
@@ -148,7 +148,7 @@ describe('a proof is told', () => {
     )
   })
 
-  it('with a reason for each of its edges, and with none who says nothing', () => {
+  it('justifies every edge and lists exactly the transactions that it mentions', () => {
     let cases = 0
     for (const base of ['serializable', 'parallel-snapshot-isolation'] as const) {
       fc.assert(
@@ -173,7 +173,7 @@ describe('a proof is told', () => {
     expect(cases).toBeGreaterThan(5)
   })
 
-  it('with all its edges, for pictures', () => {
+  it('exposes the edges of all its cycles for diagrams', () => {
     const proof: OrderProof = { kind: 'cycle', cycle: ifT0First, orders: [{ key: x, first: 0, second: 1, otherwise: ifT1First }] }
     expect(storyOfProof('serializable', proof, facts).edges.map(({ from, to, kind }) => [from, to, kind])).toEqual([
       [0, 2, wr],

@@ -15,7 +15,7 @@ import { explainAnomaly, explanationText, type Story, storyOf, storyOfCycle } fr
 import { titleOf } from './explain-titles.ts'
 import { storyOfWeak } from './explain-weak.ts'
 
-/** All that is found in a history. */
+/** Explains every anomaly in a history. */
 function stories(history: string, options: InferOptions = {}): Story[] {
   const table = tableOf(written(history))
   const { facts, anomalies } = infer(table, options)
@@ -23,7 +23,7 @@ function stories(history: string, options: InferOptions = {}): Story[] {
   return [...anomalies, ...cycles].map((anomaly) => storyOf(anomaly, facts))
 }
 
-/** The text of the first anomaly of a name. */
+/** Returns the explanation of the first anomaly with this name. */
 function told(name: AnomalyName, history: string, options: InferOptions = {}): string {
   const found = stories(history, options)
   const story = found.find((one) => one.name === name)
@@ -37,8 +37,8 @@ function text(raw: string): string {
   return all.map((line) => line.slice(indent)).join('\n')
 }
 
-describe('a cycle is explained', () => {
-  it('as a contradiction, with who takes part in it', () => {
+describe('the explanation of a cycle', () => {
+  it('lists the transactions and derives a contradiction', () => {
     const history = `
       s1 4-9: a x 4, a y 3
       s2 5-8: r x [4], r y []`
@@ -55,7 +55,7 @@ describe('a cycle is explained', () => {
     )
   })
 
-  it('with those who prove the order of writes', () => {
+  it('includes the readers that witness the version order', () => {
     const history = `
       s1: a x 1, a y 1
       s2: a x 2, a y 2
@@ -74,7 +74,7 @@ describe('a cycle is explained', () => {
     )
   })
 
-  it('where information flows in a circle', () => {
+  it('describes circular information flow', () => {
     expect(told('G1c', 's1 0-5: w x 1, r y 1\ns2 1-: w y 1, r x 1')).toContain(
       text(`
         Then
@@ -84,7 +84,7 @@ describe('a cycle is explained', () => {
     )
   })
 
-  it('of anti-dependencies', () => {
+  it('describes write skew', () => {
     expect(told('write-skew', 's1 unknown 0-: r x nil, w y 1\ns2 1-5: r y nil, w x 2\ns3 6-7: r y 1')).toBe(
       text(`
         write-skew (A5B)
@@ -100,7 +100,7 @@ describe('a cycle is explained', () => {
     )
   })
 
-  it('with how it is known that a transaction took effect, and those that say so', () => {
+  it('shows through a chain of reads that an indeterminate transaction took effect', () => {
     const { facts } = infer(
       tableOf(written('s1 unknown 0-: r z nil, w x 1\ns2 unknown 1-: r x 1, w y 2\ns3 2-3: r y 2\ns4 4-5: r x nil, w z 5')),
     )
@@ -115,7 +115,7 @@ describe('a cycle is explained', () => {
     ])
   })
 
-  it('in real time, and in session order', () => {
+  it('describes real-time and session edges', () => {
     expect(told('G-single-realtime', 's1 0-1: a x 1\ns2 2-3: r x []')).toBe(
       text(`
         G-single-realtime (read skew, with real-time order)
@@ -140,7 +140,7 @@ describe('a cycle is explained', () => {
     )
   })
 
-  it('without the steps of long transactions that do not matter', () => {
+  it('elides the irrelevant steps of long transactions', () => {
     const history = `
       s1: a x 1, a x 2, a x 3, a x 4, a x 5, a y 6, a z 7
       s2: r x [1 2 3 4 5], r z []`
@@ -152,7 +152,7 @@ describe('a cycle is explained', () => {
   })
 })
 
-describe('what needs no cycle is explained', () => {
+describe('the explanation of a non-cycle anomaly', () => {
   it.each<[AnomalyName, string, string]>([
     ['G1a', 's1: r x 1 | s2 aborted: w x 1', 'T1 read x as 1, which T2 wrote before it aborted.'],
     ['G1a', 's1: r x [1] | s2 aborted: a x 1', 'T1 read x as [1], with 1, which T2 appended before it aborted.'],
@@ -210,7 +210,7 @@ describe('what needs no cycle is explained', () => {
     expect(story?.explanation.conclusion).toMatch(/^[A-Z][^T].*\.$|^T1 saw some of T2's writes, but not all\.$/)
   })
 
-  it('by the assumption that orders its versions', () => {
+  it('cites the linearizability assumption for cyclic versions', () => {
     const history = `
       s1 0-1: w x 1
       s2 2-3: w x 2
@@ -229,7 +229,7 @@ describe('what needs no cycle is explained', () => {
   })
 })
 
-describe('a level that forces an order of writes is explained', () => {
+describe("the explanation of a weak level's violation", () => {
   const weak = (base: WeakBase, history: string): string => {
     const { facts } = infer(tableOf(written(history)))
     const decision = decideWeak(facts, base, 'none')
@@ -237,7 +237,7 @@ describe('a level that forces an order of writes is explained', () => {
     return explanationText(storyOfWeak(base, decision, facts).explanation, Number.POSITIVE_INFINITY).join('\n')
   }
 
-  it('by what the reader had to see', () => {
+  it('justifies a forced order by the write that was visible to the reader', () => {
     const history = `
       s1: w x 1, w y 1
       s2: w x 2, w y 2
@@ -258,7 +258,7 @@ describe('a level that forces an order of writes is explained', () => {
     )
   })
 
-  it('by a path of what happened before', () => {
+  it('cites the happens-before path for causal consistency', () => {
     const history = `
       s1: w x 1
       s2: r x 1, w y 1
@@ -282,7 +282,7 @@ describe('a level that forces an order of writes is explained', () => {
     )
   })
 
-  it('with a reason for each order of writes in it', () => {
+  it('justifies every ww edge in generated histories', () => {
     let forced = 0
     for (const base of ['monotonic-atomic-view', 'read-atomic', 'causal'] as const) {
       fc.assert(
@@ -300,7 +300,7 @@ describe('a level that forces an order of writes is explained', () => {
     expect(forced).toBeGreaterThan(0)
   })
 
-  it('by two reads, where cut isolation is violated', () => {
+  it('cites the two reads that violate item cut isolation', () => {
     expect(weak('item-cut-isolation', 's1: w x 1\ns2: r x nil, r x 1')).toBe(
       text(`
         item-cut-isolation is violated
@@ -315,7 +315,7 @@ describe('a level that forces an order of writes is explained', () => {
 })
 
 describe('an explanation', () => {
-  it('of whatever is found in a generated history leaves nothing unsaid', () => {
+  it('is complete for every anomaly in generated histories', () => {
     const names = new Set<AnomalyName>()
     for (const kind of ['list', 'register', 'mixed'] as const) {
       fc.assert(
@@ -328,7 +328,7 @@ describe('an explanation', () => {
             const { lets, because, conclusion } = story.explanation
             const whole = [...because, conclusion].join('\n')
             expect(whole).not.toMatch(/undefined|NaN|null|\?| -1|initial version/)
-            // Whoever is spoken of has been introduced, and whoever takes part is spoken of.
+            // Every label used is in the legend, and every transaction of the anomaly is mentioned.
             const introduced = lets.map((line) => line.replace(/ = .*/s, ''))
             expect(introduced).toEqual(lets.map((_, i) => `T${i + 1}`))
             const spokenOf = new Set(whole.match(/\bT\d+\b/g))
@@ -348,7 +348,7 @@ describe('an explanation', () => {
     expect(names.size).toBeGreaterThan(15)
   })
 
-  it('is wrapped to a width, lines that go on indented', () => {
+  it('wraps to the given width and indents continuation lines', () => {
     const { facts, anomalies } = infer(tableOf(written('s1: r x 1\ns2 aborted: w x 1')))
     const [aborted] = anomalies
     const explanation = aborted && explainAnomaly(aborted, facts)
@@ -367,12 +367,12 @@ describe('an explanation', () => {
     ])
   })
 
-  it('keeps the indentation of cases, and words that are too long', () => {
+  it('preserves the indentation of cases and does not break long words', () => {
     const lines = explanationText({ title: 't', lets: [], because: ['    if so, aaaaaaaaaaaaaaaaaaaaaaaaaaa b'], conclusion: '' }, 20)
     expect(lines).toEqual(['t', 'Let', 'Then', '      if so,', '          aaaaaaaaaaaaaaaaaaaaaaaaaaa', '          b'])
   })
 
-  it('has a title for every name, that says which order it needs', () => {
+  it('has a title that names the client order of a variant', () => {
     expect(titleOf('G2-item-session')).toBe('G2-item-session (anti-dependency cycle, with session order)')
     expect(titleOf('G0-realtime')).toBe('G0-realtime (dirty writes, with real-time order)')
     expect(titleOf('long-fork')).toBe('long-fork (two reads see two writes in opposite orders)')

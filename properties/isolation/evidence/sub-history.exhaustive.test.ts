@@ -28,8 +28,8 @@ function historyOf(name: string, text: string): ReturnType<typeof subHistory> {
   return subHistory(storyOf(anomaly, facts))
 }
 
-describe('the history of an anomaly', () => {
-  it('has the events of its transactions where they were', () => {
+describe('the sub-history of an anomaly', () => {
+  it('keeps the original event indices', () => {
     const events = historyOf(
       'G-single',
       `s1 0-1: a z 1
@@ -80,7 +80,7 @@ describe('the history of an anomaly', () => {
     ])
   })
 
-  it('has those who prove the order of writes', () => {
+  it('includes the readers that witness the version order', () => {
     const events = historyOf('G0', 's1: a x 1, a y 1\ns2: a x 2, a y 2\ns3: r x [1 2], r y [2 1]\ns4: r x [1 2]')
     expect(events.map(({ index, process, type }) => `${index} ${process} ${type}`)).toEqual([
       '0 s1 invoke',
@@ -92,7 +92,7 @@ describe('the history of an anomaly', () => {
     ])
   })
 
-  it('says how transactions ended, and gives those without a process their own', () => {
+  it('records outcomes and assigns a process to transactions without one', () => {
     const events = historyOf('G1a', '0-3: r x 1, r y ?\naborted 1-2: w x 1')
     expect(events).toEqual([
       { index: 0, process: 'T1', type: 'invoke', f: 'txn', value: [['r', 'x', null]] },
@@ -102,7 +102,7 @@ describe('the history of an anomaly', () => {
     ])
   })
 
-  it('leaves a transaction of unknown outcome open, until after all others if it is known what it read', () => {
+  it('leaves an indeterminate transaction pending, with a trailing info event if its reads are known', () => {
     const shown = (name: string, text: string): string[] =>
       historyOf(name, text).map(({ index, process, type }) => `${index} ${process} ${type}`)
     expect(shown('G1c', 's1 unknown 0-3: w x 1, r y 1\ns1 4-7: r x 1, w y 1\ns2 8-9: r y 1')).toEqual([
@@ -118,15 +118,15 @@ describe('the history of an anomaly', () => {
     ])
   })
 
-  it('has nobody who wrote what a read beside the one that matters saw', () => {
+  it('excludes the writers observed by irrelevant reads', () => {
     const members = (text: string): unknown[] => [...new Set(historyOf('G-single-realtime', text).map(({ process }) => process))]
-    // Nothing wrote 99; an aborted transaction wrote 2; and 3 is its own.
+    // 99 was never written, 2 was written by an aborted transaction, and 3 is the reader's own write.
     expect(members('s1 0-1: r y nil\ns2 2-3: w x 1\ns3 4-5: r x 99, r x nil')).toEqual(['s2', 's3'])
     expect(members('s1 aborted 0-1: w x 2\ns2 2-3: w x 1\ns3 4-5: r x 2, r x nil')).toEqual(['s2', 's3'])
     expect(members('s1 0-1: r y nil\ns2 2-3: w x 1\ns3 4-5: r x nil, w x 3, r x 3')).toEqual(['s2', 's3'])
   })
 
-  it('is a history of the same transactions in which the same is found', () => {
+  it('round-trips its transactions and reproduces the anomaly', () => {
     const seen = new Set<string>()
     for (const kind of ['list', 'register', 'mixed'] as const) {
       fc.assert(
@@ -141,14 +141,14 @@ describe('the history of an anomaly', () => {
             const isTimed = expected.every(({ began, ended, status }) => began !== null && (ended !== null || status === 'unknown'))
             expect(again.map((one) => recorded(one, isTimed)).sort()).toEqual(expected.map((one) => recorded(one, isTimed)).sort())
             seen.add(anomaly.name)
-            // Events cannot say that a process went on after a crash.
+            // Events cannot express a session that continues after an indeterminate transaction.
             if (story.edges.some(({ kind }) => kind === so) && history.some(({ process }) => /^T\d/.test(String(process)))) continue
-            // Where lists contradict each other or those who appended, which of them count depends on all that were read.
+            // If list reads are contradictory, the inferred version order depends on reads outside the sub-history.
             if (isOfOrder(anomaly) && anomalies.some(({ name }) => name === 'incompatible-order' || name === 'cyclic-versions')) continue
-            // Where nothing wrote what was read, only a history taken for a whole one shows it.
+            // A thin-air read is detectable only if the history is treated as complete.
             const isPart = anomaly.name !== 'thin-air-read'
             const names = found(again, isPart).anomalies.map(({ name }) => name)
-            // Without whoever appended what was read, it is not known which of two writes was next: a cycle can then be of a stronger class.
+            // Omitting a writer can change which write is next, and so move the cycle to a stronger class.
             expect(names.some((name) => name === anomaly.name || (anomaly.cycle && isStronger(name, anomaly.name)))).toBe(true)
           }
         }),
@@ -163,7 +163,7 @@ function isOfOrder({ name, cycle }: Anomaly): boolean {
   return cycle !== undefined || name === 'fractured-read'
 }
 
-/** A class of cycle that comes before another one, with as little of session and real-time order. */
+/** Returns whether a cycle's class is at least as strong as another's and needs no more client order. */
 function isStronger(name: AnomalyName, other: AnomalyName): boolean {
   const classes = ['G0', 'G1c', 'G-single', 'G-nonadjacent', 'G2-item']
   const variants = ['', '-session', '-realtime']
@@ -174,14 +174,14 @@ function isStronger(name: AnomalyName, other: AnomalyName): boolean {
   return a <= c && b <= d
 }
 
-/** Null that a transaction of unknown outcome read is what its call says. */
+/** Treats an indeterminate transaction's null reads as unknown, since events cannot distinguish the two. */
 function asEventsTell(transaction: Transaction): Transaction {
   if (transaction.status !== 'unknown') return transaction
   const steps = transaction.steps.map((step) => (step.f === 'read' ? { ...step, value: step.value ?? undefined } : step))
   return { ...transaction, steps }
 }
 
-/** What is left of a transaction: nobody knows what one read that aborted, nor when one ended whose outcome nobody knows. */
+/** Serializes the parts of a transaction that survive as events, dropping aborted reads and indeterminate end times. */
 function recorded({ status, steps, began, ended }: Transaction, isTimed: boolean): string {
   const known = steps.filter(({ f, value }) => f !== 'read' || (status !== 'aborted' && value !== undefined))
   const reads = steps.filter(({ f }) => f === 'read' && status !== 'committed').map(({ key }) => key)

@@ -8,7 +8,7 @@ import { topologicalOrder } from './topological-order.ts'
 
 type Arcs = readonly (readonly [from: number, to: number])[]
 
-/** Which nodes each one leads to, itself included. */
+/** Returns the nodes reachable from each node, including itself. */
 function closure(nodes: number, arcs: Arcs): readonly ReadonlySet<number>[] {
   return Array.from({ length: nodes }, (_, node) => {
     const reached = new Set([node])
@@ -17,7 +17,7 @@ function closure(nodes: number, arcs: Arcs): readonly ReadonlySet<number>[] {
   })
 }
 
-/** Whether clocks of some chains at a time know of each source what it reaches; and whether each node had a chain of its own. */
+/** Asserts that the clocks match the transitive closure for every source. Returns whether single-node chains were used. */
 function expectKnown(nodes: number, arcs: Arcs, isSource: Uint8Array, bytes: number): boolean {
   const edges = new BareEdgeList()
   for (const [from, to] of arcs) edges.add(from, to)
@@ -39,8 +39,8 @@ function expectKnown(nodes: number, arcs: Arcs, isSource: Uint8Array, bytes: num
   return chains.areSingle
 }
 
-describe('clocks of chains', () => {
-  it('know what reaches what, however few are kept at a time', () => {
+describe('chain clocks', () => {
+  it('match the transitive closure under any memory limit', () => {
     const node = fc.nat({ max: 11 })
     fc.assert(
       fc.property(
@@ -57,7 +57,7 @@ describe('clocks of chains', () => {
     )
   })
 
-  it('do so where each node is a chain of its own, since longer ones are too many', () => {
+  it('match the transitive closure when they fall back to bitsets', () => {
     const arc = fc.tuple(fc.nat({ max: 99 }), fc.integer({ min: 100, max: 119 }))
     fc.assert(
       fc.property(fc.array(arc, { maxLength: 200, size: 'max' }), fc.constantFrom(1, 2 ** 10, 2 ** 20), (arcs, bytes) => {

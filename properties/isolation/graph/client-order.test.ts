@@ -12,7 +12,7 @@ import { arbitraryFacts } from '../testing/arbitrary-facts.ts'
 import { decideWeak } from '../weak-levels/weak-levels.ts'
 import { successorsInTime } from './client-order.ts'
 
-/** Whether something is wrong in real time. */
+/** The consumers of real-time order. Each returns whether it finds a violation. */
 const users: Readonly<Record<string, (facts: Facts) => boolean>> = {
   'the search for cycles': (facts) => cycleAnomalies(facts, { order: 'real-time' }).length > 0,
   'weak levels': (facts) => !decideWeak(facts, 'read-atomic', 'real-time').holds,
@@ -20,7 +20,7 @@ const users: Readonly<Record<string, (facts: Facts) => boolean>> = {
   'the search for an order': (facts) => decideStrong(facts, 'serializable', 'real-time', new Budget()).verdict === 'violated',
 }
 
-/** A write of x ends; then one transaction misses it, and a later one sees it. */
+/** A write of x ends, then one transaction misses it and a later one observes it. */
 function lateWrite(status: TransactionStatus): Facts {
   const builder = new TableBuilder()
   builder.add({ process: 0, status, steps: [{ f: 'write', key: 'x', value: 1 }], began: 0, ended: 1 })
@@ -29,13 +29,13 @@ function lateWrite(status: TransactionStatus): Facts {
   return infer(builder.finish(), {}, new Budget()).facts
 }
 
-describe('the order that clients know', () => {
-  it.each(Object.entries(users))('has no end of a transaction whose outcome is unknown: %s', (_, isWrong) => {
+describe('real-time order', () => {
+  it.each(Object.entries(users))('ignores the end of an indeterminate transaction: %s', (_, isWrong) => {
     expect(isWrong(lateWrite('committed'))).toBe(true)
     expect(isWrong(lateWrite('unknown'))).toBe(false)
   })
 
-  it('makes as few chains in real time as transactions were ever open at once', () => {
+  it('decomposes into as many chains as the peak concurrency', () => {
     fc.assert(
       fc.property(arbitraryFacts({ count: 10, keys: 1, readsMax: 0, writesMax: 0 }), (facts) => {
         const { began, ended } = facts.table

@@ -27,7 +27,7 @@ describe('the known dependencies', () => {
     ['all', ww | wr | so | rt],
   ]
 
-  it.each(relations)('reach what the whole relations reach: %s', (_, kinds) => {
+  it.each(relations)('have the same transitive closure as the full relations: %s', (_, kinds) => {
     fc.assert(
       fc.property(facts, (all) => {
         const { count } = all.table
@@ -38,7 +38,7 @@ describe('the known dependencies', () => {
     )
   })
 
-  it('have a number of edges that grows only with that of the transactions, reads and writes', () => {
+  it('have a linear number of nodes and edges', () => {
     fc.assert(
       fc.property(facts, (all) => {
         const edges = new BareEdgeList()

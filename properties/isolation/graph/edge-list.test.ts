@@ -7,8 +7,8 @@ const edges = fc.array(fc.tuple(fc.nat({ max: 6 }), fc.nat({ max: 6 }), fc.const
   size: 'max',
 })
 
-describe('a graph in compressed rows', () => {
-  it('has every edge with its kind and key, those of a node together and in the order in which they were added', () => {
+describe('a CSR graph', () => {
+  it('groups edges by source in insertion order, with their kinds and keys', () => {
     fc.assert(
       fc.property(edges, (all) => {
         const list = new EdgeList(0)
@@ -26,7 +26,7 @@ describe('a graph in compressed rows', () => {
     )
   })
 
-  it('is the same shape without kinds and keys', () => {
+  it('has the same structure with and without edge labels', () => {
     fc.assert(
       fc.property(edges, (all) => {
         const list = new EdgeList()
@@ -40,7 +40,7 @@ describe('a graph in compressed rows', () => {
     )
   })
 
-  it('refuses an edge from a node that it does not have', () => {
+  it('rejects an edge whose source is out of range', () => {
     const list = new EdgeList()
     list.add(3, 0, 1, -1)
     expect(() => list.toCsr(3)).toThrow('every edge leaves one of 3 nodes')

@@ -9,7 +9,7 @@ interface Graph {
   readonly edges: readonly (readonly [from: number, to: number, kind: number])[]
 }
 
-/** From sparse ones, whose components are many, to dense ones, whose components are few. */
+/** Graphs that range from sparse, with many components, to dense, with few. */
 const graphs: fc.Arbitrary<Graph> = fc.integer({ min: 1, max: 9 }).chain((nodes) => {
   const node = fc.nat({ max: nodes - 1 })
   return fc.record({
@@ -24,7 +24,7 @@ function csrOf({ nodes, edges }: Graph): Csr {
   return list.toCsr(nodes)
 }
 
-/** Whether a path of at least one edge leads from one node to another, by Warshall's algorithm. */
+/** Computes the transitive closure by Warshall's algorithm. */
 function closure({ nodes, edges }: Graph): boolean[][] {
   const reaches = Array.from({ length: nodes }, () => new Array<boolean>(nodes).fill(false))
   for (const [from, to] of edges) (reaches[from] as boolean[])[to] = true
@@ -40,15 +40,15 @@ function only({ nodes, edges }: Graph, kinds: number): Graph {
   return { nodes, edges: edges.filter(([, , kind]) => kind & kinds) }
 }
 
-/** Node i to i + 1, and from the last one back to the first. */
+/** Builds one cycle through all nodes. The closing edge has kind 2, and the others kind 1. */
 function ring(nodes: number): Csr {
   const list = new EdgeList(nodes)
   for (let node = 0; node < nodes; node++) list.add(node, (node + 1) % nodes, node === nodes - 1 ? 2 : 1, -1)
   return list.toCsr(nodes)
 }
 
-describe('strong components', () => {
-  it('hold together exactly the nodes that reach each other', () => {
+describe('strongly connected components', () => {
+  it('group exactly the mutually reachable nodes', () => {
     fc.assert(
       fc.property(graphs, fc.constantFrom(1, 3, 5, 7), (graph, kinds) => {
         const { component, count } = strongComponents(csrOf(graph), kinds)
@@ -73,7 +73,7 @@ describe('strong components', () => {
     )
   })
 
-  it('tell their members and how many those are', () => {
+  it('report their members and sizes', () => {
     fc.assert(
       fc.property(graphs, (graph) => {
         const found = strongComponents(csrOf(graph))
@@ -86,7 +86,7 @@ describe('strong components', () => {
     )
   })
 
-  it('of a graph without kinds are those of all its edges', () => {
+  it('follow all edges of an unlabelled graph', () => {
     fc.assert(
       fc.property(graphs, (graph) => {
         const bare = new BareEdgeList()
@@ -96,13 +96,13 @@ describe('strong components', () => {
     )
   })
 
-  it('of a ring of a million nodes are found without recursion', () => {
+  it('are found in a million-node ring without overflowing the stack', () => {
     const graph = ring(1_000_000)
     expect(strongComponents(graph).count).toBe(1)
     expect(strongComponents(graph, 1).count).toBe(1_000_000)
   })
 
-  it('of nothing are none', () => {
+  it('are empty for an empty graph', () => {
     expect(strongComponents(new EdgeList().toCsr(0)).count).toBe(0)
   })
 })

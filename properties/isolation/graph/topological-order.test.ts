@@ -20,7 +20,7 @@ const graphs = fc
   )
 
 describe('a topological order', () => {
-  it('has every node after those that lead to it, unless there is a cycle', () => {
+  it('puts every node after its predecessors, and is null for a cyclic graph', () => {
     fc.assert(
       fc.property(graphs, ([nodes, pairs]) => {
         const order = topologicalOrder(graphOf(nodes, pairs))
@@ -34,7 +34,7 @@ describe('a topological order', () => {
     )
   })
 
-  it('is that of the numbers where it can be', () => {
+  it('follows node order as far as the edges allow', () => {
     expect([
       ...(topologicalOrder(
         graphOf(5, [

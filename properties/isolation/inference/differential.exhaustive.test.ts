@@ -1,4 +1,4 @@
-/** Inference against definitions that are slow and obvious: those of testing/reference.ts, and some that are only here. */
+/** Compares inference with brute-force definitions, from testing/reference.ts and from this file. */
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { effort } from '../../../core/testing/effort.ts'
@@ -22,7 +22,7 @@ const histories = (options: { readonly faults: boolean }): fc.Arbitrary<Transact
     transactionsArb({ kind: 'mixed', transactionsMax: 5, keys: 2, ordersMax: 60, ...options }),
   )
 
-describe('anomalies that are no cycles', () => {
+describe('non-cycle anomalies', () => {
   const same: readonly AnomalyName[] = [
     'G1a',
     'internal',
@@ -40,8 +40,8 @@ describe('anomalies that are no cycles', () => {
       1500,
       ['internal', 'incompatible-order', 'non-repeatable-read', 'fractured-read', 'lost-update'],
     ],
-    ['of nonsense', nonsense, 3000, [...same, 'G1b', 'dirty-update', 'fractured-read', 'cyclic-versions']],
-  ] as const)('are those of the definitions, in histories %s', (_, arbitrary, numRuns, common) => {
+    ['with unconstrained reads', nonsense, 3000, [...same, 'G1b', 'dirty-update', 'fractured-read', 'cyclic-versions']],
+  ] as const)('match the reference in histories %s', (_, arbitrary, numRuns, common) => {
     const found = new Map<AnomalyName, number>()
     fc.assert(
       fc.property(arbitrary, (transactions) => {
@@ -51,7 +51,7 @@ describe('anomalies that are no cycles', () => {
         for (const name of names) found.set(name, (found.get(name) ?? 0) + 1)
         expect(new Set(anomalies.map(({ name }) => name))).toEqual(names)
         for (const name of same) expect([name, names.has(name)]).toEqual([name, expected.has(name)])
-        // An intermediate version that was read together with something wrong, or appended to, is reported as that.
+        // An intermediate read that is combined with another anomaly, or appended to, may be reported as that anomaly instead.
         if (names.has('G1b')) expect(expected).toContain('G1b')
         if (
           expected.has('G1b') &&
@@ -76,7 +76,7 @@ describe('anomalies that are no cycles', () => {
     return !isAcyclic(relationsOf(facts).WW)
   }
 
-  /** The longest list of a key has an append of a transaction without one that it made before, or before it. */
+  /** Returns whether a key's longest list has an append that is not preceded by all earlier appends of its transaction. */
   function hasOwnDisorder(transactions: readonly Transaction[]): boolean {
     const { reads, writes, isListKey } = observe(transactions)
     return writes.some((later) => {
@@ -90,7 +90,7 @@ describe('anomalies that are no cycles', () => {
     })
   }
 
-  /** Two that took effect read the same first of a key, and write the key after that. */
+  /** Returns whether two transactions that took effect first read the same version of a key and then wrote it. */
   function losesUpdate(transactions: readonly Transaction[]): boolean {
     const { happened, isListKey } = observe(transactions)
     const bases = transactions.flatMap((transaction, t) => {
@@ -110,16 +110,16 @@ describe('anomalies that are no cycles', () => {
   }
 })
 
-describe('dependencies', () => {
+describe('inferred dependencies', () => {
   it.each([
     ['of weak databases', histories({ faults: true }), 1200],
-    ['of nonsense', nonsense, 1500],
-  ])('are those under every order of the writes that agrees with what was read, in histories %s', (_, arbitrary, numRuns) => {
+    ['with unconstrained reads', nonsense, 1500],
+  ])('are those common to all version orders consistent with the reads, in histories %s', (_, arbitrary, numRuns) => {
     let compared = 0
     fc.assert(
       fc.property(arbitrary, (transactions) => {
         const { facts, counts } = infer(tableOf(transactions))
-        // Of what makes no sense anything may be taken.
+        // The dependencies of a contradictory history are unspecified.
         if ((['incompatible-order', 'future-read', 'cyclic-versions', 'duplicate-elements'] as const).some((name) => counts.has(name)))
           return
         compared++
@@ -140,7 +140,7 @@ describe('dependencies', () => {
     expect(compared).toBeGreaterThan(numRuns / 10)
   })
 
-  it('prove that a read was fractured: no order makes it atomic', () => {
+  it('report a fractured read only if no version order satisfies read atomic', () => {
     let fractured = 0
     fc.assert(
       fc.property(histories({ faults: false }), (transactions) => {
@@ -164,7 +164,7 @@ function within(r: Relation, s: Relation): boolean {
   return r.every((row, i) => (row & ~(s[i] as number)) === 0)
 }
 
-/** What the facts say that level.ts speaks of; WW with all that follows from it. */
+/** Expands the facts into the relations of level.ts, with WW transitively closed. */
 function relationsOf({
   table,
   slots,
@@ -204,8 +204,8 @@ function relationsOf({
   return { WW: closure(asRelation(edges.WW)), WR: asRelation(edges.WR), RW: asRelation(edges.RW) }
 }
 
-describe('who took effect', () => {
-  it('is who committed, and whom those have seen who took effect', () => {
+describe('the transactions that took effect', () => {
+  it('are the committed ones plus the indeterminate ones that they transitively read from', () => {
     const arbitrary = fc.array(
       fc.record({
         status: fc.constantFrom<TransactionStatus>('committed', 'unknown', 'unknown', 'aborted'),
@@ -244,7 +244,7 @@ describe('who took effect', () => {
 })
 
 describe('assumed orders of registers', () => {
-  /** Transactions of one step each, of a few sessions, that begin and end at any time. */
+  /** Transactions with one read, one write or a read-modify-write, in a few sessions and at random times. */
   const arbitrary = fc
     .record({
       steps: fc.array(
@@ -274,14 +274,14 @@ describe('assumed orders of registers', () => {
     })
 
   it.each(['sequential', 'linearizable'] as const)(
-    'have the edges of all pairs that are %s, and are refused where those go round',
+    'match the pairwise definition of %s, and report cyclic versions when it has a cycle',
     (versions) => {
       let refused = 0
       let ordered = 0
       fc.assert(
         fc.property(arbitrary, (transactions) => {
           const { facts, anomalies } = infer(tableOf(transactions), { versions, neverWritten: 'ignored' })
-          // With those that wrote what nothing in the history did.
+          // Include the synthetic writers of unwritten values.
           const { table } = facts
           const all = Array.from({ length: table.count }, (_, t) => transactionOf(table, t))
           for (const k of table.keys.keys()) {
@@ -306,7 +306,7 @@ describe('assumed orders of registers', () => {
     },
   )
 
-  /** All pairs of writers of a key of which one comes first; `null` where they go round. The initial version is the last one's successor. */
+  /** Returns the assumed order of a key's writers, or null if it is cyclic. The initial version has index `transactions.length`. */
   function versionOrder(
     transactions: readonly Transaction[],
     facts: Facts,
@@ -315,7 +315,7 @@ describe('assumed orders of registers', () => {
   ): Relation | null {
     const { readsFrom, readSlot, readKey, writer, slotsFrom, happened } = facts
     const initial = transactions.length
-    /** What each transaction saw, then wrote. */
+    /** Per transaction: the versions that it read, followed by the one that it wrote. */
     const touched = transactions.map((_, t): number[] => {
       const reads = [...readSlot.subarray(readsFrom[t], readsFrom[t + 1])].filter((_, i) => readKey[(readsFrom[t] as number) + i] === k)
       const own = writer.subarray(slotsFrom[k], slotsFrom[k + 1]).includes(t) ? [t] : []

@@ -7,7 +7,7 @@ import { GrowingGraph } from './growing-graph.ts'
 
 const nodes = 9
 
-/** Which nodes the arcs lead to from each. */
+/** Returns the nodes reachable from `from`, including itself. */
 function reachedBy(arcs: readonly (readonly [number, number])[], from: number): Set<number> {
   const reached = new Set([from])
   for (const node of reached) for (const [tail, head] of arcs) if (tail === node) reached.add(head)
@@ -20,8 +20,8 @@ const change = fc.oneof(
   { weight: 1, arbitrary: fc.record({ kind: fc.constant('shrink' as const), share: fc.double({ min: 0, max: 1, noNaN: true }) }) },
 )
 
-describe('a growing graph', () => {
-  it('refuses arcs that close a cycle and no others, keeps an order, and tells what reaches what', () => {
+describe('the incremental DAG', () => {
+  it('rejects exactly the arcs that close a cycle, and maintains topological order and reachability', () => {
     fc.assert(
       fc.property(fc.array(arc, { maxLength: 8 }), fc.array(change, { maxLength: 30 }), (drawn, changes) => {
         const known = drawn.filter(([tail, head]) => tail < head)
@@ -54,7 +54,7 @@ describe('a growing graph', () => {
     )
   })
 
-  it('explains a walk by as few costly labels as there can be', () => {
+  it('returns the labels of a cheapest path', () => {
     const list = new BareEdgeList()
     list.add(0, 1)
     const graph = new GrowingGraph(list.toCsr(5), list.toReversedCsr(5), Int32Array.of(0, 1, 2, 3, 4))
@@ -71,7 +71,7 @@ describe('a growing graph', () => {
     expect(graph.labelsOfWalk(0, 4, (label) => (label === 3 ? 1 : 0)).sort()).toEqual([0, 1, 2])
   })
 
-  it('says which nodes have moved, until that is forgotten', () => {
+  it('records repositioned nodes until they are cleared', () => {
     const list = new BareEdgeList()
     const graph = new GrowingGraph(list.toCsr(3), list.toReversedCsr(3), Int32Array.of(0, 1, 2))
     const moved = (): number[] => Array.from(graph.moved.array.subarray(0, graph.moved.length)).sort()

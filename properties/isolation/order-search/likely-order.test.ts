@@ -12,9 +12,9 @@ import { type StrongBase, shapeOf } from './level-shape.ts'
 import { likelyOrder } from './likely-order.ts'
 import { decideStrong } from './strong-levels.ts'
 
-describe('a likely order', () => {
+describe('the heuristic initial order', () => {
   it.each(['serializable', 'snapshot-isolation', 'prefix', 'parallel-snapshot-isolation', 'update-serializable'] as const)(
-    'has each node once, and after those before it: %s',
+    'is a topological order of the known graph: %s',
     (base) => {
       fc.assert(
         fc.property(
@@ -41,7 +41,7 @@ describe('a likely order', () => {
     ['serializable', 'stale'],
     ['snapshot-isolation', 'snapshot'],
   ]
-  it.each(stores)('is one that fulfils %s where the store is %s', (base, isolation) => {
+  it.each(stores)('satisfies %s without conflicts for a %s store', (base, isolation) => {
     const { facts } = infer(tableOf([...generateTransactions({ kind: 'register', count: 5000, ...(isolation && { isolation }) })]))
     const decision = decideStrong(facts, base, 'none', new Budget())
     expect(decision).toMatchObject({ verdict: 'holds', algorithm: 'likely order of writes' })

@@ -1,4 +1,4 @@
-/** The search alone, on sets of literals that cannot all be true, instead of a history. */
+/** Tests the solver against a stub theory that rejects fixed sets of literals. */
 import { expect, it } from 'vitest'
 import { Budget } from '../../../core/budget.ts'
 import { seeded } from '../../../core/random.ts'
@@ -7,7 +7,7 @@ import type { OrderTheory } from './order-theory.ts'
 
 type Sets = readonly (readonly number[])[]
 
-/** Three literals each; about half of all such lists leave no way out. */
+/** Generates a random 3-SAT instance, as sets of incompatible literals. About half are unsatisfiable. */
 function setsOf(variables: number, seed: number): Sets {
   const random = seeded(seed)
   return Array.from({ length: Math.round(4.3 * variables) }, () => {
@@ -55,7 +55,7 @@ function hasWayOut(sets: Sets, variables: number): boolean {
   return Array.from({ length: 2 ** variables }, (_, all) => all).some((all) => !sets.some((set) => set.every((one) => isTrue(one, all))))
 }
 
-it('finds a way out where there is one, and else sets that leave none', () => {
+it('solves satisfiable instances, and returns an unsatisfiable core for the others', () => {
   const seen = { solved: 0, contradiction: 0 }
   for (let seed = 1; seed <= 60; seed++) {
     const sets = setsOf(10, seed)
@@ -70,7 +70,7 @@ it('finds a way out where there is one, and else sets that leave none', () => {
   expect(Math.min(...Object.values(seen))).toBeGreaterThan(5)
 })
 
-it('finds one also after it had to forget half of what it had learned', () => {
+it('solves an instance that requires deleting learned clauses', () => {
   const sets = setsOf(170, 8)
   const theory = new Refusing(sets, 170)
   const solver = new OrderSolver(theory as unknown as OrderTheory, new Budget())

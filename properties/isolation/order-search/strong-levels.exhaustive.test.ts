@@ -36,7 +36,7 @@ const searches: readonly (readonly [string, SearchOptions])[] = [
 
 describe('strong levels', () => {
   describe.each(searches)('%s', (_, options) => {
-    it.each(variants)('$base ($order) is decided as all orders of the writes decide it', ({ base, order }) => {
+    it.each(variants)('$base ($order) matches brute force over all version orders', ({ base, order }) => {
       fc.assert(
         fc.property(arbitraryFacts({ count: 5, keys: 3, readsMax: 3, writesMax: 3 }), (facts) => {
           const decision = decide(facts, base, order, options)
@@ -47,7 +47,7 @@ describe('strong levels', () => {
     })
   })
 
-  it('come with an order of the writes that fulfils them, or with a core and a proof', () => {
+  it('return a valid version order, or a minimal core with a valid proof', () => {
     fc.assert(
       fc.property(
         arbitraryFacts({ count: 6, keys: 3, readsMax: 3, writesMax: 3 }),
@@ -61,7 +61,7 @@ describe('strong levels', () => {
     )
   })
 
-  it('are decided alike by all parts where blind writes cross, with orders and proofs that hold good', () => {
+  it('get the same verdict and valid evidence from every search configuration on blind writes', () => {
     const found = { holds: 0, violated: 0, byCases: 0 }
     fc.assert(
       fc.property(arbitraryCrossing(30), fc.constantFrom(...variants), ({ options, seed }, { base, order }) => {
@@ -83,13 +83,16 @@ describe('strong levels', () => {
     expect(Math.min(...Object.values(found))).toBeGreaterThan(10)
   })
 
-  it.each(['serializable', 'snapshot-isolation', 'prefix'] as const)('%s is decided in time of 1,000 crossing transactions', (base) => {
-    const kinds = [0, 1, 20].map((stalePercent) => {
-      const facts = crossingFacts({ transactions: 1000, keys: 6, sessions: 8, stalePercent, lag: 4 }, 3)
-      const decision = decide(facts, base, 'session')
-      if (decision.verdict === 'violated') expect(isProven(facts, base, 'session', decision.evidence())).toBe(true)
-      return decision.verdict
-    })
-    expect(kinds).not.toContain('unknown')
-  })
+  it.each(['serializable', 'snapshot-isolation', 'prefix'] as const)(
+    '%s is decided within the budget for 1,000 transactions with blind writes',
+    (base) => {
+      const kinds = [0, 1, 20].map((stalePercent) => {
+        const facts = crossingFacts({ transactions: 1000, keys: 6, sessions: 8, stalePercent, lag: 4 }, 3)
+        const decision = decide(facts, base, 'session')
+        if (decision.verdict === 'violated') expect(isProven(facts, base, 'session', decision.evidence())).toBe(true)
+        return decision.verdict
+      })
+      expect(kinds).not.toContain('unknown')
+    },
+  )
 })

@@ -42,7 +42,7 @@ function messageOf(action: () => unknown): string {
   return 'no error'
 }
 
-/** The chain of a key, as the values of its elements. */
+/** Returns the values in a key's chain. */
 function chainOf(table: TransactionTable, key: number): Value[] {
   const { chain, chainFrom } = table.lists
   return Array.from(chain.subarray(chainFrom[key], chainFrom[key + 1]), (version) => table.versions.value(version))
@@ -65,7 +65,7 @@ const shapes = fc.array(
 )
 const keyNames: readonly Value[] = ['x', 1, 2n ** 63n, [1, 'k']]
 
-/** Registers at even keys and lists at odd ones; writes that were there already are left out. */
+/** Builds valid transactions, with registers at even keys and lists at odd ones. Duplicate writes are dropped. */
 function wellFormed(generated: typeof shapes extends fc.Arbitrary<infer T> ? T : never): Transaction[] {
   const written: (readonly [number, Value])[] = []
   return generated.map(({ steps, ...rest }) => ({
@@ -75,7 +75,7 @@ function wellFormed(generated: typeof shapes extends fc.Arbitrary<infer T> ? T :
       if (f === 'read') {
         if (length === 0) return [r(name, undefined)]
         if (key % 2 === 0) return [r(name, length === 1 ? null : value)]
-        // Lists of which some diverge.
+        // Some of these lists diverge from the others.
         return [
           r(
             name,
@@ -90,8 +90,8 @@ function wellFormed(generated: typeof shapes extends fc.Arbitrary<infer T> ? T :
   }))
 }
 
-describe('the table of transactions', () => {
-  it('gives back the transactions that it was built from, but for null that was read of a list, and ends of what has none', () => {
+describe('the transaction table', () => {
+  it('round-trips transactions, apart from null list reads and indeterminate end times', () => {
     fc.assert(
       fc.property(shapes, (generated) => {
         const transactions = wellFormed(generated)
@@ -102,7 +102,7 @@ describe('the table of transactions', () => {
     )
   })
 
-  it('keeps what the lists that were read of a key have in common once, and the longest of them as its chain', () => {
+  it('stores the longest list of a key as its chain and marks the prefixes', () => {
     fc.assert(
       fc.property(fc.array(fc.array(fc.nat({ max: 1 }), { maxLength: 12 }), { maxLength: 40 }), (lists) => {
         const table = tableOf(lists.map((list) => transaction(r('x', list))))
@@ -117,7 +117,7 @@ describe('the table of transactions', () => {
     )
   })
 
-  it('keeps lists of a hundred branches whole, whichever of them a list continues', () => {
+  it('preserves lists across a hundred divergent branches', () => {
     const lists = Array.from({ length: 300 }, (_, i) => Array.from({ length: 1 + Math.floor(i / 100) }, (_, j) => (j === 0 ? i % 100 : j)))
     const table = tableOf(lists.map((list) => transaction(r('x', list))))
     expect(stepsOf(table).map(({ value }) => value)).toEqual(lists)
@@ -125,7 +125,7 @@ describe('the table of transactions', () => {
     expect(table.lists.isPrefix.reduce((sum, is) => sum + is)).toBe(3)
   })
 
-  it('numbers sessions, keys and versions once, and knows who wrote what', () => {
+  it("interns sessions, keys and versions, and records each version's writer", () => {
     const table = tableOf([
       { process: 'a', status: 'committed', steps: [w('x', 1), r('y', 2n)], began: 0, ended: 3 },
       { process: 7, status: 'aborted', steps: [w('y', 2)], began: 1, ended: 4 },
@@ -147,20 +147,20 @@ describe('the table of transactions', () => {
     expect(Array.from(table.ended)).toEqual([3, 4, -1])
   })
 
-  it('has the same version for integers that are equal, as numbers or as bigints, and another for their digits', () => {
+  it('treats equal numbers and bigints as one value, and numeric strings as another', () => {
     const table = tableOf([transaction(w(1, 5), r(1n, 5n), r('1', 5), r(1, '5'), w(2n ** 53n, 2n ** 60n), r(2 ** 53, 2 ** 60))])
     expect(Array.from(table.key)).toEqual([0, 0, 1, 0, 2, 2])
     expect(Array.from(table.version)).toEqual([0, 0, 1, 2, 3, 3])
   })
 
-  it('has no times where one transaction has none, and none for no transactions', () => {
+  it('has times only if it is non-empty and every transaction has a start', () => {
     const timed = { ...transaction(), began: 3, ended: 4 }
     expect(tableOf([timed, timed]).hasTimes).toBe(true)
     expect(tableOf([timed, transaction()]).hasTimes).toBe(false)
     expect(tableOf([]).hasTimes).toBe(false)
   })
 
-  it('takes a list for a value where lists are written, and for a list where elements are appended or nothing says otherwise', () => {
+  it('treats an array as a register value only if the key is written or read as a scalar', () => {
     const register = tableOf([transaction(r('x', [1]), w('x', [1]), r('x', null))])
     expect(Array.from(register.kind)).toEqual([readStep, 1, readStep])
     expect(Array.from(register.version)).toEqual([0, 0, initialVersion])
@@ -173,7 +173,7 @@ describe('the table of transactions', () => {
     expect(Array.from(mixed.kind)).toEqual([readStep, readStep])
   })
 
-  it('takes null, and the initial value that it is told, for what was there before, unless something writes it, if only later', () => {
+  it('maps null and the initial value to the initial version, unless that value is written', () => {
     const untouched = tableOf([transaction(r('x', null), r('x', 0), w('x', 1))], { initial: 0 })
     expect(Array.from(untouched.version)).toEqual([initialVersion, initialVersion, 0])
     expect(untouched.versions.count).toBe(1)
@@ -185,7 +185,7 @@ describe('the table of transactions', () => {
     expect(tableOf([transaction(r('x', 0))]).version[0]).toBe(0)
   })
 
-  it('refuses a value that is written twice to one key, and says where', () => {
+  it('rejects a value written twice to a key, and names the writers', () => {
     const at = (began: number | null, ...steps: TransactionOperation[]): Transaction => ({ ...transaction(...steps), began })
     expect(messageOf(() => tableOf([at(4, w('x', 1)), at(9, w('y', 1), w('x', 1))]))).toBe(
       'history-events: 1 is written to key x by the transaction of event 4 and again by the transaction of event 9; written values must be unique per key, because a read identifies its write by the value',
@@ -207,12 +207,12 @@ describe('the table of transactions', () => {
     [{ began: 5, ended: 2 }, 'the transaction that began at 5: it ended at 2; the end comes after the beginning'],
     [{ status: 'ok' }, 'transaction 0: its status is "ok", expected committed, aborted, unknown'],
     [{ steps: [{ f: 'w', key: 'x', value: 1 }] }, 'transaction 0: it has a step "w", expected read, write, append'],
-  ])('refuses what only looks like a transaction: %j', (odd, message) => {
+  ])('rejects a malformed transaction: %j', (odd, message) => {
     const builder = new TableBuilder()
     expect(() => builder.add({ ...transaction(), ...odd } as Transaction)).toThrow(message)
   })
 
-  it('refuses keys that are both written and appended to, lists that are none, and what is no data', () => {
+  it('rejects mixed writes and appends, scalar reads of a list, and non-data values', () => {
     expect(messageOf(() => tableOf([transaction(w('x', 1)), transaction(append('x', 2))]))).toBe(
       'history-events: transaction 1 appends to key x, which others have written to; a key is either a register or a list: use two keys',
     )
@@ -224,7 +224,7 @@ describe('the table of transactions', () => {
     expect(messageOf(() => tableOf([transaction(r('x', [1, Number.NaN]))]))).toContain('not-plain-data: value is NaN')
   })
 
-  it('holds a hundred thousand transactions of four steps in 9 MB of columns', () => {
+  it('stores 100,000 four-step transactions in under 9 MB', () => {
     const builder = new TableBuilder()
     for (let t = 0; t < 100_000; t++) {
       const key = Math.floor(t / 20)
@@ -246,7 +246,7 @@ describe('the table of transactions', () => {
   })
 })
 
-/** Equal for equal values, whichever kind of number they are. */
+/** Normalizes a transaction for comparison, so that equal numbers and bigints match. */
 function normalOf({ steps, ...rest }: Transaction): unknown {
   return {
     ...rest,

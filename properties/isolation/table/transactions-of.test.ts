@@ -12,7 +12,7 @@ function events(rows: readonly Row[]): HistoryEvent<Value>[] {
   return rows.map(([process, type, value = null], index) => ({ index, process, type, f: 'txn', value }))
 }
 
-/** Such as `0 committed 0-1: read x 1, write y 2`; a dash for what is not known. */
+/** Formats a transaction, such as `0 committed 0-1: read x 1, write y 2`. */
 function shortly({ process, status, steps, began, ended }: Transaction): string {
   return `${process} ${status} ${began}-${ended ?? ''}: ${steps.map(({ f, key, value }) => `${f} ${showValue(key)} ${showValue(value)}`).join(', ')}`
 }
@@ -31,8 +31,8 @@ function errorOf(...rows: readonly Row[]): string {
   return 'no error'
 }
 
-describe('the transactions of a history', () => {
-  it('that committed have the steps of their return, those that failed the writes of their call, those that crashed also what they read', () => {
+describe('transactionsOf', () => {
+  it('takes steps from an ok completion, otherwise from the invocation, and read results from info', () => {
     const call = [
       ['r', 'x', null],
       ['w', 'y', 2],
@@ -48,16 +48,16 @@ describe('the transactions of a history', () => {
 
   it.each<[string, Value]>([
     ['null, as in the call', [['r', 'x', null]]],
-    ['nothing', null],
-    ['no steps', 'timeout'],
+    ['null', null],
+    ['not a list', 'timeout'],
     ['a read of another key', [['r', 'y', 1]]],
     ['another step', [['w', 'x', 1]]],
-    ['steps that are none', [5]],
-  ])('that crashed have read nobody knows what where `info` says %s', (_, value) => {
+    ['a list of non-steps', [5]],
+  ])("leaves a read's result unknown when the info value is %s", (_, value) => {
     expect(read([0, 'invoke', [['r', 'x', null]]], [0, 'info', value])).toEqual(['0 unknown 0-: read x ?'])
   })
 
-  it('that never returned are of unknown outcome, and come last', () => {
+  it('yields unfinished transactions last, as indeterminate', () => {
     expect(read([0, 'invoke', [['append', 1, 2]]], [1, 'invoke', []], [1, 'ok', []])).toEqual([
       '1 committed 1-2: ',
       '0 unknown 0-: append 1 2',
@@ -75,17 +75,17 @@ describe('the transactions of a history', () => {
     [':write', 'write'],
     ['append', 'append'],
     [':append', 'append'],
-  ])('have steps that are called %s', (f, meaning) => {
+  ])('accepts the step name %s', (f, meaning) => {
     expect(read([0, 'invoke', [[f, 'x', 1]]], [0, 'ok', [[f, 'x', 1]]])).toEqual([`0 committed 0-1: ${meaning} x 1`])
   })
 
-  it('read null where a step says nothing, and may have been called without their steps', () => {
+  it('treats a missing read value as null, and accepts an invocation without steps', () => {
     expect(read([0, 'invoke', [['r', 'x']]], [0, 'ok', [['r', 'x']]])).toEqual(['0 committed 0-1: read x null'])
     expect(read([0, 'invoke'], [0, 'ok', [['r', 'x', [1, 2]]]])).toEqual(['0 committed 0-1: read x [1 2]'])
     expect(read([0, 'invoke', [['r', 1n, null]]], [0, 'ok', [['r', 1, 2n]]])).toEqual(['0 committed 0-1: read 1 2'])
   })
 
-  it('come as they end, when no more events have been asked for', () => {
+  it('yields each transaction without consuming later events', () => {
     const asked: number[] = []
     function* watched(): Generator<HistoryEvent<Value>> {
       for (const event of events([
@@ -103,7 +103,7 @@ describe('the transactions of a history', () => {
     expect(asked).toEqual([0, 1, 2])
   })
 
-  it('are as many as calls, each of the events of its process, in the order of their ends', () => {
+  it('yields one transaction per invocation, in completion order', () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(fc.nat({ max: 4 }), fc.constantFrom('ok', 'fail', 'info')), { maxLength: 60 }), (choices) => {
         const rows: Row[] = []
@@ -129,7 +129,7 @@ describe('the transactions of a history', () => {
 
   it.each<[string, Row[], string]>([
     [
-      'a value that is none',
+      'a value that is not a list',
       [
         [0, 'invoke', [['w', 1, 1]]],
         [0, 'ok', 5],
@@ -137,7 +137,7 @@ describe('the transactions of a history', () => {
       'event 1: found 5, expected a transaction such as [[r x null] [w y 1]]',
     ],
     [
-      'a failed one whose call says nothing',
+      'a failed transaction invoked without steps',
       [
         [0, 'invoke'],
         [0, 'fail', []],
@@ -145,7 +145,7 @@ describe('the transactions of a history', () => {
       'event 0: found null, expected a transaction such as [[r x null] [w y 1]]',
     ],
     [
-      'a step of no kind',
+      'an unknown step kind',
       [
         [0, 'invoke', []],
         [1, 'invoke'],
@@ -154,26 +154,26 @@ describe('the transactions of a history', () => {
       'event 2: found the step [cas 1 2], expected [r key value], [w key value] or [append key value]',
     ],
     [
-      'a write of nothing',
+      'a write without a value',
       [[0, 'invoke', [['w', 1]]]],
       'event 0: found the step [w 1], expected [r key value], [w key value] or [append key value]',
     ],
     [
-      'a read of nothing',
+      'a read without a key',
       [[0, 'invoke', [['r']]]],
       'event 0: found the step [r], expected [r key value], [w key value] or [append key value]',
     ],
     [
-      'a step of four',
+      'a step with four elements',
       [[0, 'invoke', [['r', 1, 2, 3]]]],
       'event 0: found the step [r 1 2 3], expected [r key value], [w key value] or [append key value]',
     ],
     [
-      'a step that is no list',
+      'a step that is not a list',
       [[0, 'invoke', ['r']]],
       'event 0: found the step r, expected [r key value], [w key value] or [append key value]',
     ],
-  ])('are not %s', (_, rows, message) => {
+  ])('rejects %s', (_, rows, message) => {
     expect(errorOf(...rows)).toBe(`history-operation ${message}`)
   })
 
@@ -210,7 +210,7 @@ describe('the transactions of a history', () => {
       'event 2: process 7 completes a transaction that it did not invoke; add the invocation before it, or remove this event',
     ],
     [
-      'returned as another one',
+      'completed with another value',
       [
         [0, 'invoke', [['w', 'x', 1]]],
         [0, 'ok', [['w', 'x', 2]]],
@@ -218,7 +218,7 @@ describe('the transactions of a history', () => {
       'event 1: the completion has the step [w x 2], but the invocation (event 0) has [w x 1]; both must have the same steps',
     ],
     [
-      'returned with another key',
+      'completed with another key',
       [
         [0, 'invoke', [['r', 'x', null]]],
         [0, 'ok', [['r', 'y', 2]]],
@@ -226,7 +226,7 @@ describe('the transactions of a history', () => {
       'event 1: the completion has the step [r y 2], but the invocation (event 0) has [r x null]; both must have the same steps',
     ],
     [
-      'returned with a read for a write',
+      'completed with a read for a write',
       [
         [0, 'invoke', [['w', 'x', 1]]],
         [0, 'ok', [['r', 'x', 1]]],
@@ -234,7 +234,7 @@ describe('the transactions of a history', () => {
       'event 1: the completion has the step [r x 1], but the invocation (event 0) has [w x 1]; both must have the same steps',
     ],
     [
-      'returned with less',
+      'completed with fewer steps',
       [
         [0, 'invoke', [['w', 'x', 1]]],
         [0, 'ok', []],
@@ -242,14 +242,14 @@ describe('the transactions of a history', () => {
       'event 1: the completion has 0 steps, but the invocation (event 0) has [w x 1]; both must have the same steps',
     ],
     [
-      'returned with more',
+      'completed with more steps',
       [
         [0, 'invoke', []],
         [0, 'ok', [['w', 'x', 1]]],
       ],
       'event 1: the completion has the step [w x 1], but the invocation (event 0) has only 0; both must have the same steps',
     ],
-  ])('cannot be %s', (_, rows, message) => {
+  ])('rejects a transaction that is %s', (_, rows, message) => {
     expect(errorOf(...rows)).toBe(`history-events ${message}`)
   })
 })

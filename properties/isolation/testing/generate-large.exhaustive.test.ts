@@ -14,8 +14,8 @@ const isolations = [
   breaks: readonly IsolationLevel[]
 }[]
 
-describe.each(['list', 'register'] as const)('large histories of the kind %s', (kind) => {
-  it.each(isolations)('are as isolated as $isolation says, and no more', ({ isolation, promises, breaks }) => {
+describe.each(['list', 'register'] as const)('large %s histories', (kind) => {
+  it.each(isolations)('satisfy the levels of a $isolation store and violate stronger ones', ({ isolation, promises, breaks }) => {
     const broken = new Set<IsolationLevel>()
     for (let seed = 0; seed < 300; seed++) {
       const shares = seed % 2 === 0 ? {} : { abortedPerMille: 100, unknownPerMille: 100 }
@@ -27,13 +27,13 @@ describe.each(['list', 'register'] as const)('large histories of the kind %s', (
     expect([...broken]).toHaveLength(breaks.length)
   })
 
-  it('are the same for the same seed, and others for another', () => {
+  it('are determined by the seed', () => {
     const history = (seed: number): string => JSON.stringify([...generateTransactions({ kind, count: 200, seed })])
     expect(history(3)).toBe(history(3))
     expect(history(3)).not.toBe(history(4))
   })
 
-  it('write a value once, keep lists short, and have as many transactions as wished', () => {
+  it('have unique writes, bounded lists and the requested size and outcome rates', () => {
     const transactions = [...generateTransactions({ kind, count: 5000, rotateKeysAfter: 10, abortedPerMille: 50, unknownPerMille: 20 })]
     expect(transactions).toHaveLength(5000)
     const steps = transactions.flatMap((transaction) => transaction.steps)
@@ -45,7 +45,7 @@ describe.each(['list', 'register'] as const)('large histories of the kind %s', (
     expect(share('unknown')).toBeCloseTo(0.02, 1)
   })
 
-  it('begin and end at positions that rise, one transaction of a process at a time', () => {
+  it('have increasing positions and sequential sessions', () => {
     const endOf = new Map<unknown, number>()
     let latest = -1
     for (const { process, began, ended } of generateTransactions({ kind, count: 1000, unknownPerMille: 50 })) {

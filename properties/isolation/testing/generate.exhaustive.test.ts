@@ -5,11 +5,11 @@ import { type TransactionsOptions, transactionsArb } from './generate.ts'
 import { referenceAnomalies, referenceLevels } from './reference.ts'
 import { observe } from './reference-observations.ts'
 
-describe.each(['list', 'register', 'mixed'] as const)('generated histories of the kind %s', (kind) => {
+describe.each(['list', 'register', 'mixed'] as const)('generated %s histories', (kind) => {
   const sample = (options: Partial<TransactionsOptions> = {}, numRuns = 2000) =>
     fc.sample(transactionsArb({ kind, faults: true, ...options }), { numRuns: effort(numRuns), seed: 1 })
 
-  it('are at every level often, and often not', () => {
+  it('often satisfy and often violate each level', () => {
     const holding = new Map<string, number>()
     const histories = sample()
     for (const history of histories)
@@ -22,13 +22,13 @@ describe.each(['list', 'register', 'mixed'] as const)('generated histories of th
         .join(', '),
     )
     for (const [level, share] of Object.entries(percent)) {
-      // No register shows in which order it was written.
+      // Registers do not reveal their version order, so G0 is never certain.
       if (kind === 'register' && level.endsWith('read-uncommitted')) expect(share).toBe(100)
       else expect([level, share >= 3 && share <= 97]).toEqual([level, true])
     }
   })
 
-  it('have every anomaly among them', () => {
+  it('cover every anomaly', () => {
     const found = new Set(sample({}, 500).flatMap((history) => [...referenceAnomalies(history).possible]))
     const ofLists = ['duplicate-elements', 'incompatible-order', 'dirty-update', 'cyclic-versions']
     const all = [
@@ -46,7 +46,7 @@ describe.each(['list', 'register', 'mixed'] as const)('generated histories of th
     for (const name of [...all, 'write-skew', ...cycles, ...(kind === 'register' ? [] : ofLists)]) expect(found).toContain(name)
   })
 
-  it('are such as clients can have seen: sessions do one thing after the other, values are unique, limits are kept', () => {
+  it('are well-formed: sequential sessions, unique writes and sizes within the limits', () => {
     for (const history of sample({ transactionsMax: 5, stepsMax: 3, keys: 2, sessions: 2, ordersMax: 6 }, 500)) {
       expect(history.length).toBeLessThanOrEqual(5)
       for (const { steps } of history) expect(steps.length).toBeLessThanOrEqual(3)
@@ -74,12 +74,12 @@ describe.each(['list', 'register', 'mixed'] as const)('generated histories of th
     }
   })
 
-  it('are without faults, where none are wished', () => {
+  it('have no corrupted reads when faults are disabled', () => {
     const found = new Set(sample({ faults: false }, 500).flatMap((history) => [...observe(history).anomalies]))
     for (const name of ['G1a', 'thin-air-read', 'future-read', 'duplicate-elements']) expect(found).not.toContain(name)
   })
 
-  it('shrink to little', () => {
+  it('shrink to small counterexamples', () => {
     const failure = fc.check(
       fc.property(transactionsArb({ kind }), (history) => referenceLevels(history).serializable),
       { numRuns: effort(2000), seed: 1 },

@@ -9,7 +9,7 @@ import { referenceAnomalies, referenceLevels, referenceVariants } from './refere
 import { written } from './written-transactions.ts'
 
 describe('the reference', () => {
-  it('has each of the twelve bases in the variants that exist', () => {
+  it('defines every variant of the twelve base levels', () => {
     expect(referenceVariants.size).toBe(33)
     for (const base of levelBases) expect(referenceVariants.get(base)?.base).toBe(base)
     expect(referenceVariants.get('strict-serializable')).toEqual({ base: 'serializable', order: 'real-time' })
@@ -17,7 +17,7 @@ describe('the reference', () => {
     expect([...referenceVariants.keys()].filter((level) => level.endsWith('item-cut-isolation'))).toEqual(['item-cut-isolation'])
   })
 
-  // Each by one line of algebra from the definitions; generated histories say that neither the line nor the code is wrong.
+  // Each implication follows algebraically from the definitions. Generated histories check both the derivation and the code.
   it.each<[IsolationLevel, readonly IsolationLevel[]]>([
     ['read-committed', ['read-uncommitted']],
     ['monotonic-atomic-view', ['read-committed']],
@@ -35,13 +35,13 @@ describe('the reference', () => {
     ['strong-update-serializable', ['strong-read-atomic']],
     ['serializable', ['snapshot-isolation', 'update-serializable', 'repeatable-read']],
     ['repeatable-read', ['serializable']],
-  ])('never has %s without %s', (level, implied) => {
+  ])('finds that %s implies %s', (level, implied) => {
     const missing = histories.filter(({ levels }) => levels[level] && implied.some((weaker) => !levels[weaker]))
     expect(missing.map(({ history }) => history)).toEqual([])
     expect(histories.some(({ levels }) => levels[level])).toBe(true)
   })
 
-  it('never has a variant without the weaker ones', () => {
+  it('finds that each variant implies those with less client order', () => {
     for (const { levels } of histories)
       for (const [level, { base, order }] of referenceVariants)
         for (const [other, meaning] of referenceVariants)
@@ -50,37 +50,37 @@ describe('the reference', () => {
   })
 })
 
-describe('of the levels without an order, the reference refutes', () => {
+describe('the base levels that the reference finds violated', () => {
   const fromReadCommitted = levelBases.filter((base) => base !== 'read-uncommitted' && base !== 'item-cut-isolation')
   const fromMonotonic = fromReadCommitted.slice(1)
   const fromReadAtomic = fromMonotonic.slice(1)
   const serializability: readonly LevelBase[] = ['update-serializable', 'repeatable-read', 'serializable']
 
   it.each<[string, string, readonly LevelBase[]]>([
-    ['nothing of an empty history', '', []],
-    ['nothing of a serial one', 's1: a x 1\n s2: r x [1], a x 2\n s3: r x [1 2]', []],
-    ['nothing of a read of what nobody knows', 's1: w x 1\n s2: r x ?', []],
-    ['nothing of unseen appends that have a good order', 's1: r y [], a x 1\n s2: r x [], a y 2', serializability],
+    ['an empty history', '', []],
+    ['a serial history', 's1: a x 1\n s2: r x [1], a x 2\n s3: r x [1 2]', []],
+    ['a read with an unknown result', 's1: w x 1\n s2: r x ?', []],
+    ['write skew with unobserved appends', 's1: r y [], a x 1\n s2: r x [], a y 2', serializability],
     [
       'a dirty write of lists',
       's1: a x 1, a y 1\n s2: a x 2, a y 2\n s3: r x [1 2], r y [2 1]',
       ['read-uncommitted', ...fromReadCommitted],
     ],
-    ['a dirty write between two of one', 's1: a x 1, a x 2\n s2: a x 3\n s3: r x [1 3 2]', ['read-uncommitted', ...fromReadCommitted]],
-    ['an element that is there twice', 's1: a x 1\n s2: r x [1 1]', ['read-uncommitted', ...fromReadCommitted]],
+    ['interleaved appends', 's1: a x 1, a x 2\n s2: a x 3\n s3: r x [1 3 2]', ['read-uncommitted', ...fromReadCommitted]],
+    ['a duplicate element', 's1: a x 1\n s2: r x [1 1]', ['read-uncommitted', ...fromReadCommitted]],
     ['own appends in another order', 's1: a x 1, a x 2\n s2: r x [2 1]', ['read-uncommitted', ...fromReadCommitted]],
     ['an own append without the one before', 's1: a x 1, a x 2\n s2: r x [2]', ['read-uncommitted', ...fromReadCommitted]],
     ['an aborted read', 's1 aborted: w x 1\n s2: r x 1', fromReadCommitted],
     ['an aborted element in a list', 's1 aborted: a x 1\n s2: a x 2\n s3: r x [1 2]', fromReadCommitted],
     ['an intermediate read', 's1: w x 1, w x 2\n s2: r x 1', fromReadCommitted],
     ['an intermediate list', 's1: a x 1, a x 2\n s2: r x [1]', fromReadCommitted],
-    ['a read from nowhere', 's1: r x 1', fromReadCommitted],
+    ['a thin-air read', 's1: r x 1', fromReadCommitted],
     ['a read from the future', 's1: r x 1, w x 1', fromReadCommitted],
     ['incompatible lists', 's1: a x 1\n s2: a x 2\n s3: r x [1]\n s4: r x [2]', fromReadCommitted],
     ['circular information flow', 's1: w x 1, r y 1\n s2: w y 1, r x 1', fromReadCommitted],
     ['an own write that is not seen', 's1: w x 1, r x nil', fromMonotonic],
     ['an own append that is not seen', 's1: a x 1, r x []', fromMonotonic],
-    ['an own append on top of something else than was read', 's1: a x 1\n s2: r x [], a x 2, r x [1 2]', fromMonotonic],
+    ['a changed prefix after an own append', 's1: a x 1\n s2: r x [], a x 2, r x [1 2]', fromMonotonic],
     ['a transaction that vanishes', 's1: w x 1, w y 1\n s2: r x 1, r y nil', fromMonotonic],
     [
       'an older version after a newer one',
@@ -88,7 +88,7 @@ describe('of the levels without an order, the reference refutes', () => {
       ['monotonic-atomic-view', 'item-cut-isolation', ...fromReadAtomic],
     ],
     ['a newer version after an older one', 's1: w x 1\n s2: r x nil, r x 1', ['item-cut-isolation', ...fromReadAtomic]],
-    ['a fractured read that begins with what is older', 's1: w x 1, w y 1\n s2: r y nil, r x 1', fromReadAtomic],
+    ['a fractured read with the stale read first', 's1: w x 1, w y 1\n s2: r y nil, r x 1', fromReadAtomic],
     ['an effect without its cause', 's1: w x 1\n s2: r x 1, w y 1\n s3: r y 1, r x nil', fromReadAtomic.slice(1)],
     [
       'a long fork',
@@ -97,25 +97,25 @@ describe('of the levels without an order, the reference refutes', () => {
     ],
     ['a lost update', 's1: r x nil, w x 1\n s2: r x nil, w x 2', ['parallel-snapshot-isolation', 'snapshot-isolation', ...serializability]],
     ['write skew', 's1: r x nil, w y 1\n s2: r y nil, w x 1', serializability],
-    ['nothing of what a read of an order that does not exist would', 's1: w x 1, w y 2\n s2: w x 2, w y 1\n s3: r x 2\n s3: r y 1', []],
+    ['blind writes that some version order explains', 's1: w x 1, w y 2\n s2: w x 2, w y 1\n s3: r x 2\n s3: r y 1', []],
   ])('%s', (_, text, violated) => {
     const levels = referenceLevels(written(text))
     expect(levelBases.filter((base) => !levels[base] && base !== 'causal')).toEqual(
       levelBases.filter((base) => violated.includes(base) && base !== 'causal'),
     )
-    // Without sessions causal consistency has no order to add either.
+    // Remove the sessions, because causal consistency always includes session order.
     const unordered = referenceLevels(written(text).map((transaction) => ({ ...transaction, process: null })))
     expect(unordered.causal).toBe(!violated.includes('causal'))
   })
 })
 
-describe('what had an unknown outcome', () => {
-  it('took effect if a committed transaction has seen it', () => {
+describe('an indeterminate transaction', () => {
+  it('takes effect if a committed transaction read from it', () => {
     expect(referenceLevels(written('s1 unknown 0-: w x 1\n s2 1-2: r x 1'))['strict-serializable']).toBe(true)
     expect(referenceLevels(written('s1 unknown 0-: w x 1, w y 1\n s2 1-2: r x 1, r y nil'))['read-atomic']).toBe(false)
   })
 
-  it('has then read what it says', () => {
+  it('has its reads checked only if it took effect', () => {
     const thinAir = (seen: string): boolean =>
       referenceLevels(written(`s1 unknown 0-: r x 99, w y 1\n s2 1-2: r y ${seen}`))['read-committed']
     expect([thinAir('1'), thinAir('nil')]).toEqual([false, true])
@@ -123,12 +123,12 @@ describe('what had an unknown outcome', () => {
     expect([`${chain} 1`, `${chain} nil`].map((text) => referenceLevels(written(text))['read-committed'])).toEqual([false, true])
   })
 
-  it('did not if none has', () => {
+  it('does not take effect if no committed transaction read from it', () => {
     expect(referenceLevels(written('s1 unknown 0-: w x 1\n s2 1-2: r x nil'))['strict-serializable']).toBe(true)
     expect(referenceLevels(written('s1 unknown 0-: a x 1\n s2 aborted 1-2: r x [1]\n s3 3-4: r x []'))['strict-serializable']).toBe(true)
   })
 
-  it('comes before nothing in real time, even where it has an end', () => {
+  it('precedes nothing in real time, even if it has an end position', () => {
     const [first, ...others] = written('s1 0-1: w x 1\n s2 2-3: r x nil\n s3 4-5: r x 1')
     const history = (status: TransactionStatus): Transaction[] => [{ ...(first as Transaction), status }, ...others]
     expect(referenceLevels(history('unknown'))['strict-serializable']).toBe(true)
@@ -136,7 +136,7 @@ describe('what had an unknown outcome', () => {
   })
 })
 
-describe('the orders that variants add', () => {
+describe('the client orders of variants', () => {
   const stale = (sessions: string, times: string): ReturnType<typeof referenceLevels> => {
     const [first, second] = sessions.split(' ')
     const [a, b] = times.split(' ')
@@ -148,24 +148,24 @@ describe('the orders that variants add', () => {
     levels['strict-serializable'],
   ]
 
-  it('are those of sessions and of ends before beginnings', () => {
+  it('are session order and end-before-start order', () => {
     expect(variantsOf(stale('s1 s1', '0-1 2-3'))).toEqual([true, false, false])
     expect(variantsOf(stale('s1 s2', '0-1 2-3'))).toEqual([true, true, false])
     expect(variantsOf(stale('s1 s2', '0-2 1-3'))).toEqual([true, true, true])
     expect(variantsOf(stale('s1 s2', '0- 1-3'))).toEqual([true, true, true])
   })
 
-  it('are not there where the history does not say', () => {
+  it('are empty if the history has no sessions or times', () => {
     expect(variantsOf(referenceLevels(written(': w x 1\n: r x nil')))).toEqual([true, true, true])
   })
 
-  it('make causal consistency keep sessions', () => {
+  it('include session order for plain causal consistency', () => {
     expect(stale('s1 s1', '0-1 2-3').causal).toBe(false)
     expect(stale('s1 s2', '0-1 2-3').causal).toBe(true)
     expect(stale('s1 s2', '0-1 2-3')['strong-causal']).toBe(false)
   })
 
-  it('order writes that nobody read', () => {
+  it('constrain the version order at read uncommitted', () => {
     const levels = referenceLevels(written('s1 0-1: a x 1\n s1 2-3: a x 2\n s2 4-5: a y 1\n s3 6-7: a y 2\n s4 8-9: r x [2 1], r y [1 2]'))
     expect(levels['read-uncommitted']).toBe(true)
     expect(levels['strong-session-read-uncommitted']).toBe(false)
@@ -174,8 +174,8 @@ describe('the orders that variants add', () => {
   })
 })
 
-describe('the anomalies of the reference', () => {
-  // Under every order of the writes, and under some order only.
+describe('the reference anomalies', () => {
+  // Each case lists the anomalies present under every version order, then those present under only some.
   it.each<[string, readonly AnomalyName[], readonly AnomalyName[]]>([
     ['s1: a x 1, a y 1\n s2: a x 2, a y 2\n s3: r x [1 2], r y [2 1]', ['G0'], []],
     ['s1: w x 1, r y 1\n s2: w y 1, r x 1', ['G1c'], []],
@@ -199,13 +199,13 @@ describe('the anomalies of the reference', () => {
     ['s1: w x 1, r x nil', ['internal'], []],
     ['s1: a x 1\n s2: r x [1 1]', ['duplicate-elements'], []],
     ['s1: a x 1\n s2: a x 2\n s3: r x [1]\n s4: r x [2]', ['incompatible-order'], []],
-  ])('are, of %j, certainly %j and possibly %j', (text, certain, possible) => {
+  ])('of %j are certainly %j and possibly %j', (text, certain, possible) => {
     const found = referenceAnomalies(written(text))
     expect([...found.certain].sort()).toEqual(certain)
     expect([...found.possible].filter((name) => !found.certain.has(name)).sort()).toEqual(possible)
   })
 
-  it('that are certain are why levels do not hold', () => {
+  it('violate the corresponding levels when they are certain', () => {
     for (const { history, levels } of histories.slice(0, 1500)) {
       const { certain, possible } = referenceAnomalies(history)
       if (certain.has('G0')) expect(levels['read-uncommitted']).toBe(false)

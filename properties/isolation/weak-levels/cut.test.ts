@@ -14,7 +14,7 @@ function append(key: string, value: number): TransactionOperation {
   return { f: 'append', key, value }
 }
 
-/** Cut isolation is decided on the table alone. */
+/** Checks committed transactions. Item cut isolation needs only the table, so the other facts are empty. */
 function decided(...all: readonly (readonly TransactionOperation[])[]): WeakDecision {
   return decidedOf(all.map((steps) => ({ steps, status: 'committed' })))
 }
@@ -41,7 +41,7 @@ function decidedOf(all: readonly Pick<Transaction, 'steps' | 'status'>[]): WeakD
 const holds: WeakDecision = { holds: true }
 
 describe('item cut isolation', () => {
-  it('is violated by two versions of a register in one transaction', () => {
+  it('is violated when a transaction reads two versions of a register', () => {
     expect(decided([write('x', 1)], [write('x', 2)], [read('x', 1), read('y', null), read('x', 2)])).toEqual({
       holds: false,
       proof: 'reads',
@@ -52,31 +52,31 @@ describe('item cut isolation', () => {
     expect(decided([write('x', 1)], [read('x', null), read('x', 1)]).holds).toBe(false)
   })
 
-  it('is violated by two versions of one writer', () => {
+  it('is violated by reading an intermediate and a final version of one writer', () => {
     expect(decided([write('x', 1), write('x', 2)], [read('x', 1), read('x', 2)]).holds).toBe(false)
     expect(decided([append('x', 1), append('x', 2)], [read('x', [1]), read('x', [1, 2])]).holds).toBe(false)
   })
 
-  it('holds where a transaction reads the same again, or does not know what it read', () => {
+  it('holds when repeated reads are equal or unknown', () => {
     expect(decided([write('x', 1)], [read('x', 1), read('x', undefined), read('x', 1)])).toEqual(holds)
     expect(decided([append('x', 1)], [read('x', [1]), read('x', [1])], [read('x', null), read('x', [])])).toEqual(holds)
   })
 
-  it('holds where different transactions read different versions', () => {
+  it('holds when different transactions read different versions', () => {
     expect(decided([write('x', 1)], [read('x', null)], [read('x', 1)])).toEqual(holds)
   })
 
-  it('is not about what a transaction has written itself', () => {
+  it("ignores reads of the transaction's own writes", () => {
     expect(decided([read('x', null), write('x', 1), read('x', 1)])).toEqual(holds)
     expect(decided([append('x', 1)], [read('x', [1]), append('x', 2), append('x', 3), read('x', [1, 2, 3])])).toEqual(holds)
   })
 
-  it('leaves lists that are read after own appends to internal consistency', () => {
+  it("ignores list reads after the transaction's own appends", () => {
     expect(decided([append('x', 1)], [read('x', [1]), append('x', 2), read('x', [])])).toEqual(holds)
     expect(decided([append('x', 1)], [read('x', []), append('x', 2), read('x', [1, 2])])).toEqual(holds)
   })
 
-  it('is of transactions that happened only', () => {
+  it('ignores aborted transactions', () => {
     const steps = [read('x', null), read('x', 1)]
     const status: TransactionStatus = 'aborted'
     expect(

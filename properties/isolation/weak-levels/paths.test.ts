@@ -11,7 +11,7 @@ import { writtenSlots } from '../written-slots.ts'
 import { ForcedOrders } from './forced-orders.ts'
 import { VisibilityPaths } from './paths.ts'
 
-/** How many steps of a relation lead from one to another, at least one; infinitely many where none do. */
+/** Returns the length of a shortest non-empty path in a relation, or Infinity. */
 function distance(relation: Relation, source: number, target: number): number {
   let reached = new Set([source])
   for (let steps = 1; steps <= relation.length; steps++) {
@@ -22,8 +22,8 @@ function distance(relation: Relation, source: number, target: number): number {
   return Number.POSITIVE_INFINITY
 }
 
-describe('a shortest path', () => {
-  it('is as short as the whole relations make it, each search on its own', () => {
+describe('the shortest-path search', () => {
+  it('matches distances in the full relations across repeated searches', () => {
     fc.assert(
       fc.property(arbitraryFacts({ count: 7, keys: 3, readsMax: 2, writesMax: 4, hasExtra: true }), (facts) => {
         const { count } = facts.table
@@ -35,7 +35,7 @@ describe('a shortest path', () => {
             if (!happened(s) || !happened(t)) continue
             const path = paths.shortest(s, t)
             expect(path?.length ?? Number.POSITIVE_INFINITY).toBe(distance(relation, s, t))
-            // A path to its own beginning is a cycle, whose edges can be checked as those of a proof.
+            // A path back to its source is a cycle, so the proof checker can validate its edges.
             if (s !== t || path === null) continue
             expect(flawsOf(facts, 'read-committed', 'real-time', { holds: false, proof: 'cycle', cycle: path, forced: [] })).toEqual([])
           }
@@ -44,7 +44,7 @@ describe('a shortest path', () => {
     )
   })
 
-  it('goes only through the transactions that it may go through', () => {
+  it('stays within the given component', () => {
     fc.assert(
       fc.property(
         arbitraryFacts({ count: 7, keys: 3, readsMax: 2, writesMax: 4, hasExtra: true }),
@@ -66,7 +66,7 @@ describe('a shortest path', () => {
     )
   })
 
-  it('is found by few looks at each transaction, however many follow it', () => {
+  it('visits each transaction a constant number of times in a total order', () => {
     const count = 400
     const transactions = Array.from({ length: count }, (_, t) => ({ session: 'a', began: 2 * t, ended: 2 * t + 1 }))
     const facts = factsOf({ transactions, keys: { x: { order: [...transactions.keys()] } } })

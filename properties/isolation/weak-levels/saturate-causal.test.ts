@@ -18,7 +18,7 @@ function dependencies(facts: Facts, kinds: number): BareCsr {
   return edges.toCsr(addDependencies(facts, kinds, edges))
 }
 
-/** What is forced, in order; or that there is a violation. */
+/** Returns the sorted forced orders, or the kind of violation. `ints` is the memory available for clocks, in 32-bit words. */
 function forced(facts: Facts, kinds: number, ints: number): readonly string[] | 'missed' | 'cyclic' {
   const graph = dependencies(facts, kinds)
   const order = topologicalOrder(graph)
@@ -30,11 +30,11 @@ function forced(facts: Facts, kinds: number, ints: number): readonly string[] | 
   return Array.from({ length: orders.length }, (_, i) => `${orders.before[i]} ${orders.read[i]}`).sort()
 }
 
-describe('saturation by causes', () => {
+describe('causal saturation', () => {
   it.each([
     ['session order', wr | so],
     ['real-time order', wr | so | rt],
-  ])('forces the same, however few clocks are kept at a time: %s', (_, kinds) => {
+  ])('forces the same orders under any memory limit: %s', (_, kinds) => {
     let orders = 0
     let missed = 0
     fc.assert(

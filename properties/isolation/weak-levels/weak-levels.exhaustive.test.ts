@@ -15,11 +15,11 @@ import { decideWeak } from './weak-levels.ts'
 
 const bases = ['read-uncommitted', 'read-committed', 'monotonic-atomic-view', 'read-atomic', 'causal'] as const
 const orders: readonly LevelOrder[] = ['none', 'session', 'real-time']
-/** Each small history is tried with every order of its writes; EFFORT=10 looks further. */
+/** Each small history is checked against every version order. Set EFFORT=10 for a deeper run. */
 const numRuns = effort(600)
 const variants = bases.flatMap((base) => orders.map((order) => ({ base, order })))
 
-describe.each(variants)('$base in the variant $order', ({ base, order }) => {
+describe.each(variants)('$base with client order $order', ({ base, order }) => {
   const small = fc
     .record({
       count: fc.integer({ min: 2, max: 5 }),
@@ -38,7 +38,7 @@ describe.each(variants)('$base in the variant $order', ({ base, order }) => {
     })
     .chain((shape) => arbitraryFacts({ ...shape, hasExtra: true }))
 
-  it('is decided as every order of the writes decides it, and every violation is proven', () => {
+  it('matches brute force over all version orders, with a valid proof for each violation', () => {
     let holding = 0
     let all = 0
     fc.assert(
@@ -55,7 +55,7 @@ describe.each(variants)('$base in the variant $order', ({ base, order }) => {
     expect(holding / all).toBeLessThan(1)
   })
 
-  it('is decided as all forced orders decide it, of more transactions that write and read more', () => {
+  it('matches naive saturation on larger histories', () => {
     fc.assert(
       fc.property(larger, (facts) => {
         const decision = decideWeak(facts, base, order)
@@ -67,8 +67,8 @@ describe.each(variants)('$base in the variant $order', ({ base, order }) => {
   })
 })
 
-describe('a violation is explained', () => {
-  it('of monotonic atomic view by what was read before', () => {
+describe('weak-level violations', () => {
+  it('monotonic atomic view: missing a write after reading from its writer', () => {
     const facts = factsOf({
       transactions: 2,
       keys: { x: { unplaced: [0] }, y: { unplaced: [0] } },
@@ -85,7 +85,7 @@ describe('a violation is explained', () => {
     expect(decideWeak(facts, 'read-committed', 'none')).toEqual({ holds: true })
   })
 
-  it('of monotonic atomic view not by what is read after', () => {
+  it('monotonic atomic view allows missing a write before reading from its writer', () => {
     const facts = factsOf({
       transactions: 2,
       keys: { x: { unplaced: [0] }, y: { unplaced: [0] } },
@@ -98,8 +98,8 @@ describe('a violation is explained', () => {
     expect(decideWeak(facts, 'read-atomic', 'none').holds).toBe(false)
   })
 
-  it('of read atomic by two readers that force opposite orders', () => {
-    // Both write x and y; transaction 2 sees x of 0 and y of 1, and so does transaction 3 with z, the other way round.
+  it('read atomic: two readers force opposite orders', () => {
+    // Transactions 0 and 1 both write x. Reader 2 sees z from 1 but x from 0, and reader 3 sees y from 0 but x from 1.
     const facts = factsOf({
       transactions: 4,
       keys: { x: { unplaced: [0, 1] }, y: { unplaced: [0] }, z: { unplaced: [1] } },
@@ -125,7 +125,7 @@ describe('a violation is explained', () => {
     })
   })
 
-  it('by a shortest cycle', () => {
+  it('are proved by a shortest cycle', () => {
     // 0 -> 1 -> 2 -> 3 -> 4 -> 0, and 2 -> 3 -> 2.
     const facts = factsOf({
       transactions: 5,
@@ -147,7 +147,7 @@ describe('a violation is explained', () => {
     expect(decision).toEqual({ holds: false, proof: 'cycle', cycle, forced: [] })
   })
 
-  it('of causal consistency by a chain of causes', () => {
+  it('causal consistency: missing a write at the start of a happens-before chain', () => {
     const facts = factsOf({
       transactions: [{ session: 'a' }, { session: 'b' }, { session: 'b' }, { session: 'c' }],
       keys: { x: { order: [0] }, y: { order: [2] } },
@@ -167,7 +167,7 @@ describe('a violation is explained', () => {
     expect(decideWeak(facts, 'read-atomic', 'session')).toEqual({ holds: true })
   })
 
-  it('of real time by an end before a beginning, and by none at the same moment', () => {
+  it('real time: missing a write that ended strictly before the reader began', () => {
     const facts = (began: number): Facts =>
       factsOf({
         transactions: [
@@ -186,7 +186,7 @@ describe('a violation is explained', () => {
     expect(decideWeak(facts(6), 'read-atomic', 'session')).toEqual({ holds: true })
   })
 
-  it('of real time also by a writer that ended as another began', () => {
+  it('real time: a writer that ended just as another writer began still forces an order', () => {
     const facts = factsOf({
       transactions: [
         { began: 1, ended: 5 },
@@ -200,14 +200,14 @@ describe('a violation is explained', () => {
         [0, 'y', 2],
       ],
     })
-    // Transaction 0 is before 2, since 3 did not see it; but it read from 2.
+    // Transaction 0 is visible to 3, which read x from 2, so 0 must precede 2. But 0 read from 2.
     const decision = decideWeak(facts, 'read-atomic', 'real-time')
     expect(decision.holds).toBe(false)
     expect(flawsOf(facts, 'read-atomic', 'real-time', decision)).toEqual([])
   })
 })
 
-it('real-time order is session order where the history has no times', () => {
+it('real-time order reduces to session order when the history has no times', () => {
   const facts = factsOf({
     transactions: [{ session: 'a' }, { session: 'a' }, { session: 'b' }],
     keys: { x: { order: [0, 2] } },
@@ -217,17 +217,17 @@ it('real-time order is session order where the history has no times', () => {
   expect(decideWeak(facts, 'read-atomic', 'none').holds).toBe(true)
 })
 
-describe('of a hundred thousand transactions, each of which reads from the one before', () => {
+describe('a chain of 100,000 transactions that each read from the previous one', () => {
   it.each([
     ['one session', (): number => 0],
     ['sessions of two', (t: number): number => t >> 1],
     ['no sessions', (): null => null],
-  ])('all levels are decided at once: %s', (_, sessionOf) => {
+  ])('satisfies every weak level: %s', (_, sessionOf) => {
     const facts = ringFacts(100_000, false, sessionOf)
     for (const { base, order } of variants) expect(decideWeak(facts, base, order)).toEqual({ holds: true })
   })
 
-  it('a cycle is shown whole', () => {
+  it('is reported as one full-length cycle when closed into a ring', () => {
     const decision = decideWeak(
       ringFacts(100_000, true, () => null),
       'read-committed',
@@ -237,7 +237,7 @@ describe('of a hundred thousand transactions, each of which reads from the one b
   })
 })
 
-/** Each transaction writes a key of its own and reads that of the one before; the first one reads that of the last, or nothing. */
+/** Builds a chain in which each transaction writes its own key and reads its predecessor's. If `isClosed`, the first reads the last's. */
 function ringFacts(count: number, isClosed: boolean, sessionOf: (t: number) => number | null): Facts {
   const before = (t: number): number => (t + count - 1) % count
   const readers = Array.from({ length: count }, (_, t) => t).slice(isClosed ? 0 : 1)

@@ -17,8 +17,8 @@ const draft: fc.Arbitrary<Draft> = fc.record({
   completion: fc.constantFrom('ok', 'ok', 'ok', 'fail', 'info'),
 })
 
-describe('a counter', () => {
-  it('is judged as by trying all sums of the adds that each read may have seen', () => {
+describe('the counter checker', () => {
+  it('matches brute force over all subset sums of the adds', () => {
     const seen = new Set<string>()
     fc.assert(
       fc.property(histories(draft, 3, 20), (history) => {
@@ -34,7 +34,7 @@ describe('a counter', () => {
     expect([...seen].sort()).toEqual(['holds', 'unknown', 'violated'])
   })
 
-  it('that takes each operation at one moment is never violated', () => {
+  it('accepts every linearizable history', () => {
     const calls: [string, Value][] = [
       ['add', 1],
       ['add', -2],
@@ -49,7 +49,7 @@ describe('a counter', () => {
     )
   })
 
-  it('that has lost an add is told with its bounds', () => {
+  it('reports a lost add with the violated bound', () => {
     const decision = judgeCounter(
       events([0, 'invoke', 'add', 5], [0, 'ok', 'add', 5], [1, 'invoke', 'add', 2], [0, 'invoke', 'read', null], [0, 'ok', 'read', 4]),
     )
@@ -70,7 +70,7 @@ describe('a counter', () => {
     })
   })
 
-  it('that has more than anybody added has no place in any order', () => {
+  it('reports a read above the sum of all adds as a read committed violation', () => {
     const { findings } = judgeCounter(
       events([0, 'invoke', 'add', 5], [0, 'info', 'add', 5], [1, 'invoke', 'read', null], [1, 'ok', 'read', 10]),
     )
@@ -90,23 +90,23 @@ describe('a counter', () => {
     ['without an add that crashed', 'info', 0, 'holds'],
     ['of an add that failed', 'fail', 5, 'violated'],
     ['without an add that failed', 'fail', 0, 'holds'],
-  ] as const)('read with the sum %s: %s of 5, read %i: %s', (_, completion, value, verdict) => {
+  ] as const)('checks the sum %s (add of 5 ends in %s, read returns %i): %s', (_, completion, value, verdict) => {
     const history = events([0, 'invoke', 'add', 5], [0, completion, 'add', 5], [1, 'invoke', 'read', null], [1, 'ok', 'read', value])
     expect(judgeCounter(history).verdict).toBe(verdict)
   })
 
-  it('that nobody has read holds, and says that nothing was compared; a read of null is none', () => {
+  it('holds vacuously with a note when there are no reads other than null', () => {
     const history = events([0, 'invoke', 'add', 5], [0, 'ok', 'add', 5], [1, 'invoke', 'read', null], [1, 'ok', 'read', null])
     const { verdict, note } = judgeCounter(history)
     expect([verdict, note]).toEqual(['holds', 'no read completed of a counter with 1 add: nothing contradicts them'])
   })
 
-  it('is unknown where no operation completed', () => {
+  it('returns unknown when no operation completed', () => {
     expect(judgeCounter([]).verdict).toBe('unknown')
     expect(judgeCounter(events([0, 'invoke', 'add', 5], [0, 'info', 'add', 5])).verdict).toBe('unknown')
   })
 
-  it('is exact beyond 2^53, and may start there', () => {
+  it('is exact beyond 2^53', () => {
     const start = 2n ** 64n
     const read = (value: Value): string =>
       judgeCounter(events([0, 'invoke', 'add', 1], [0, 'ok', 'add', 1], [1, 'invoke', 'read', null], [1, 'ok', 'read', value]), {
@@ -115,7 +115,7 @@ describe('a counter', () => {
     expect([read(start), read(start + 1n), read(start + 2n)]).toEqual(['violated', 'holds', 'violated'])
   })
 
-  it('is judged object by object', () => {
+  it('checks each key separately', () => {
     const x = [0, 'invoke', 'add', 5, 'x'] as const
     const history = (key: Value): ReturnType<typeof events> =>
       events(x, [0, 'ok', 'add', 5, 'x'], [1, 'invoke', 'read', null, key], [1, 'ok', 'read', 0, key])
@@ -127,7 +127,7 @@ describe('a counter', () => {
 
   it.each([
     [
-      'another operation',
+      'an unknown operation',
       () => judgeCounter(events([0, 'invoke', 'reed', null])),
       /event 0: counter workload: unknown operation "reed"; did you mean "read"\?/,
     ],
@@ -138,12 +138,12 @@ describe('a counter', () => {
       /event 1: a counter is read as a/,
     ],
     ['an initial fraction', () => judgeCounter([], { initial: 0.5 }), /the initial value of a counter is an integer, not 0.5/],
-  ])('of %s is refused', (_, judge, message) => {
+  ])('rejects %s', (_, judge, message) => {
     expect(judge).toThrow(message)
     expect(isHistoryError(thrownBy(judge))).toBe(true)
   })
 
-  it('of a hundred thousand operations is judged in a moment', () => {
+  it('handles 100,000 operations', () => {
     const history = Array.from({ length: 100_000 }, (_, i) => i).flatMap((i) => {
       const [f, value, output] = i % 2 === 0 ? ['add', 1, 1] : ['read', null, (i + 1) / 2]
       return [

@@ -29,7 +29,7 @@ const errors = ['lost-write', 'G1a', 'thin-air-read', 'duplicate', 'inconsistent
 const orders = ['nonmonotonic-poll', 'poll-skip', 'nonmonotonic-send']
 const counted = ['send-skip', 'unseen']
 
-/** One client after the other: what it asked, and the result. */
+/** Builds a sequential history from successful calls. */
 function calls(...all: readonly (readonly [process: number, f: string, input: Value, output: Value])[]): HistoryEvent<Value>[] {
   return events(
     ...all.flatMap(([process, f, input, output]): Line[] => [
@@ -42,8 +42,8 @@ const send = (process: number, message: number, at: number) =>
   [process, 'send', [[':send', ':k', message]], [[':send', ':k', [at, message]]]] as const
 const poll = (process: number, ...k: readonly (readonly [number, number])[]) => [process, 'poll', [[':poll']], [[':poll', { k }]]] as const
 
-describe('logs of messages', () => {
-  it('are judged as by looking at each message and each pair', () => {
+describe('the Kafka checker', () => {
+  it('matches the brute-force reference', () => {
     const seen = new Set<string>()
     fc.assert(
       fc.property(histories(draft, 3, 12), (history) => {
@@ -60,7 +60,7 @@ describe('logs of messages', () => {
     expect([...seen].sort()).toEqual([...errors, ...orders, ...counted, 'holds', 'unknown', 'violated'].sort())
   })
 
-  it('that keep every message where it was put are in order, with gaps, lag and sends of unknown outcome', () => {
+  it('accepts a correct log with offset gaps, lagging consumers and indeterminate sends', () => {
     const action = fc.record({
       process: fc.nat(2),
       sends: fc.boolean(),
@@ -130,13 +130,13 @@ describe('logs of messages', () => {
       [send(0, 1, 4), send(0, 2, 3), poll(1, [3, 2], [4, 1])],
       'process 0 sent 2 at offset 3 of k right after 1 at offset 4',
     ],
-  ])('with a %s are wrong', (name, all, sentence) => {
+  ])('reports %s', (name, all, sentence) => {
     const { verdict, findings } = judgeKafka(calls(...all))
     expect({ verdict, first: findings[0] }).toMatchObject({ verdict: 'violated', first: { name, sentence } })
     expect(findings.filter((finding) => finding.name === name)).toHaveLength(1)
   })
 
-  it('may be those of the events’ keys; a read of what failed is G1a', () => {
+  it("takes the log from the event's key, and reports polling a failed send as G1a", () => {
     const { findings } = judgeKafka(
       events(
         [0, 'invoke', 'send', 7, 'x'],
@@ -154,7 +154,7 @@ describe('logs of messages', () => {
     ])
   })
 
-  it('are read from elsewhere after an assignment, and in any order by who subscribes', () => {
+  it('allows a consumer to restart after reassignment or a rebalance', () => {
     const sends = [send(0, 1, 0), send(0, 2, 1)]
     const both = [
       [0, 1],
@@ -171,7 +171,7 @@ describe('logs of messages', () => {
     [calls([0, 'poll', [['poll']], [['poll', { k: [3] }]]]), 'event 1: a poll returns 3, expected pairs [offset message]'],
     [calls([0, 'poll', [['poll']], [['poll', { k: [['a', 1]] }]]]), 'event 1: found the offset a, expected an integer'],
     [calls([0, 'txn', [['append', 'k', 1]], null]), 'event 0: found [append k 1], expected [send log message] or [poll]'],
-  ])('of another form are refused', (history, message) => {
+  ])('rejects malformed operations', (history, message) => {
     expect(() => judgeKafka(history)).toThrow(message)
   })
 })

@@ -14,20 +14,20 @@ const write = (process: number, key: Value, end: 'ok' | 'info' | 'fail' = 'ok', 
   [process, end, 'write', [['w', key, value]]],
 ]
 
-/** By values that are given for keys 0, 1 and so on. */
+/** Builds a read that returns these values for keys 0, 1 and so on. */
 const read = (process: number, ...values: readonly Value[]): Line[] => [
   [process, 'invoke', 'read', values.map((_, key) => ['r', key, null])],
   [process, 'ok', 'read', values.map((value, key) => ['r', key, value])],
 ]
 
-/** What reads of a group see, key by key. */
+/** Generates reads of a group, each as one visibility flag per key. */
 const views = (keys: number, most: number): fc.Arbitrary<boolean[][]> =>
   fc.array(fc.array(fc.boolean(), { minLength: keys, maxLength: keys }), { minLength: 2, maxLength: most })
 
 const valuesOf = (view: readonly boolean[]): Value[] => view.map((isSeen) => (isSeen ? 1 : null))
 
-describe('a long fork', () => {
-  it('is found where no order of the writes explains all reads of a group', () => {
+describe('the long-fork checker', () => {
+  it('reports a fork exactly when no order of the writes explains all reads', () => {
     const seen = new Set<string>()
     fc.assert(
       fc.property(views(4, 6), fc.boolean(), (all, hasWrites) => {
@@ -41,7 +41,7 @@ describe('a long fork', () => {
     expect([...seen].sort()).toEqual(['holds', 'violated'])
   })
 
-  it('violates prefix consistency and not parallel snapshot isolation; without one the history is serializable', () => {
+  it('agrees with the reference that a fork violates prefix consistency but not parallel snapshot isolation', () => {
     const seen = new Set<string>()
     fc.assert(
       fc.property(views(3, 3), (all) => {
@@ -70,7 +70,7 @@ describe('a long fork', () => {
     expect([...seen].sort()).toEqual(['holds', 'violated'])
   })
 
-  it('is told with the two reads and the two writes', () => {
+  it('cites both reads and both writes', () => {
     expect(judgeLongFork(events(...write(0, 0), ...write(1, 1), ...read(2, 1, null), ...read(3, null, 1)))).toEqual({
       verdict: 'violated',
       findings: [
@@ -88,7 +88,7 @@ describe('a long fork', () => {
     })
   })
 
-  it('is found whatever the order of the keys in a read, the name of the operation and the way to write keywords', () => {
+  it('ignores key order, operation names and keyword syntax', () => {
     const history = events(
       [
         0,
@@ -130,7 +130,7 @@ describe('a long fork', () => {
     expect(judgeLongFork(history).verdict).toBe('violated')
   })
 
-  it('is not seen in reads of other keys, or of other objects', () => {
+  it('does not compare reads of different groups or objects', () => {
     const ab: Value = [
       ['r', 'a', 1],
       ['r', 'b', null],
@@ -184,11 +184,11 @@ describe('a long fork', () => {
     ['writes alone', 'holds', write(0, 0)],
     ['a write that crashed alone', 'unknown', write(0, 0, 'info')],
     ['nothing', 'unknown', []],
-  ] as const)('with %s: %s', (_, verdict, lines) => {
+  ] as const)('given %s: %s', (_, verdict, lines) => {
     expect(judgeLongFork(events(...lines)).verdict).toBe(verdict)
   })
 
-  it('is not looked for where a key is written twice, unless another group has one', () => {
+  it('skips a group with a key written twice, but still checks the other groups', () => {
     const twice = [...write(0, 0), ...write(1, 1), ...write(2, 0, 'ok', 2), ...read(3, 1, null), ...read(4, null, 1)]
     expect(judgeLongFork(events(...twice))).toMatchObject({
       verdict: 'unknown',
@@ -209,14 +209,14 @@ describe('a long fork', () => {
     expect(judgeLongFork(events(...twice, ...fork)).verdict).toBe('violated')
   })
 
-  it('is not looked for where reads show two values of a key and the history no writes', () => {
+  it('returns unknown when a key has two values and the history has no writes', () => {
     expect(judgeLongFork(events(...read(0, 1, null), ...read(1, 2, 1)))).toMatchObject({
       verdict: 'unknown',
       note: 'key 0 was read as 1 and as 2, and the history does not say who wrote them',
     })
   })
 
-  it('is not told from values that nothing wrote, or that failed: these are anomalies of their own', () => {
+  it('reports unwritten and aborted values as their own anomalies, not as forks', () => {
     const { verdict, findings } = judgeLongFork(
       events(...write(0, 0), ...write(1, 1, 'fail'), ...read(2, 1, null), ...read(3, null, 1), ...read(4, 9, null)),
     )
@@ -268,14 +268,14 @@ describe('a long fork', () => {
       ],
       'event 2: key 0 is read twice',
     ],
-    ['is no list', [[0, 'invoke', 'read', 7]], 'event 0: found 7, expected a transaction'],
+    ['is not a list', [[0, 'invoke', 'read', 7]], 'event 0: found 7, expected a transaction'],
     ['has steps of another kind', [[0, 'invoke', 'txn', [['append', 0, 1]]]], 'event 0: found [append 0 1] in a transaction'],
     ['writes null', [[0, 'invoke', 'txn', [['w', 0, null]]]], 'event 0: null is written to key 0'],
-  ] as const)('is not looked for where a transaction %s: that is refused', (_, lines, message) => {
+  ] as const)('rejects a transaction that %s', (_, lines, message) => {
     expect(() => judgeLongFork(events(...lines))).toThrow(message)
   })
 
-  it('is looked for in a hundred thousand reads in seconds', () => {
+  it('handles 100,000 reads', () => {
     const lines: Line[] = []
     for (let i = 0; i < 100_000; i++) lines.push(...read(0, 1, i % 2 === 0 ? 1 : null, null))
     const agreeing = eventsOf(lines)

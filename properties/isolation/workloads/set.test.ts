@@ -27,8 +27,8 @@ const draft: fc.Arbitrary<Draft> = fc.oneof(
 
 const errors = ['lost-element', 'unexpected-element', 'G1a', 'duplicate-elements']
 
-describe('a set', () => {
-  it('is judged as by comparing each element with each read', () => {
+describe('the set checker', () => {
+  it('matches the brute-force reference', () => {
     const seen = new Set<string>()
     fc.assert(
       fc.property(histories(draft, 3, 24), fc.boolean(), (history, linearizable) => {
@@ -46,7 +46,7 @@ describe('a set', () => {
     expect([...seen].sort()).toEqual(names.sort())
   })
 
-  it('that takes each operation at one moment is never violated, even if it is to be linearizable', () => {
+  it('accepts every linearizable history with the linearizable option', () => {
     const calls: [string, Value][] = [
       ['add', 1],
       ['add', 2],
@@ -66,7 +66,7 @@ describe('a set', () => {
     expect(seen).toContain('holds')
   })
 
-  it('that has elements at first is judged as if they had been added before', () => {
+  it('treats initial elements as if they were added before the history', () => {
     const verdicts = new Set<string>()
     fc.assert(
       fc.property(histories(draft, 3, 24), fc.boolean(), fc.subarray([0, 1, 2, 3, 4]), (history, linearizable, initial) => {
@@ -87,7 +87,7 @@ describe('a set', () => {
     expect([...verdicts].sort()).toEqual(['holds', 'unknown', 'violated'])
   })
 
-  it('that loses, or doubles, what was in it at first is told so', () => {
+  it('reports a lost or duplicated initial element', () => {
     const { findings } = judgeSet(events(...read([7, 7]), ...read([])), { initial: [7] })
     expect(findings.map(({ sentence }) => sentence)).toEqual([
       'the read at event 1 by process 1 has 7 more than once, in which it was once at first',
@@ -104,7 +104,7 @@ describe('a set', () => {
     [1, 'ok', 'read', value],
   ]
 
-  it('that lost an element is told who added it and which reads lack it', () => {
+  it('reports a lost element with its add and the reads that lack it', () => {
     expect(judgeSet(events(...added, ...read([7]), ...read([]), ...read([])))).toEqual({
       verdict: 'violated',
       findings: [
@@ -122,7 +122,7 @@ describe('a set', () => {
     })
   })
 
-  it('in which an element flickers is at fault only if it is to be linearizable', () => {
+  it('reports a flickering element only with the linearizable option', () => {
     const history = events(...added, ...read([7]), ...read([]), ...read([7]))
     const { verdict, counts, note } = judgeSet(history)
     expect([verdict, [...counts]]).toEqual(['holds', [['flickering-element', 1]]])
@@ -132,7 +132,7 @@ describe('a set', () => {
     ])
   })
 
-  it('in which an element is late is at fault only if it is to be linearizable', () => {
+  it('reports a stale element only with the linearizable option', () => {
     const history = events(...added, ...read([]), ...read([7]))
     expect([judgeSet(history).verdict, [...judgeSet(history).counts]]).toEqual(['holds', [['stale-element', 1]]])
     expect(judgeSet(history, { linearizable: true }).findings.map(({ sentence }) => sentence)).toEqual([
@@ -141,29 +141,35 @@ describe('a set', () => {
   })
 
   it.each([
-    ['nobody added', read([7]), 'unexpected-element', ['read-committed'], 'the read at event 1 by process 1 sees 7, which was never added'],
     [
-      'somebody added only later',
+      'was never added',
+      read([7]),
+      'unexpected-element',
+      ['read-committed'],
+      'the read at event 1 by process 1 sees 7, which was never added',
+    ],
+    [
+      'was added only later',
       [...read([7]), ...added],
       'unexpected-element',
       [],
       'the read at event 1 by process 1 sees 7 before it was added: process 0 added it at event 2',
     ],
     [
-      'somebody failed to add',
+      'had a failed add',
       [[0, 'invoke', 'add', 7], [0, 'fail', 'add', 7], ...read([7])],
       'G1a',
       ['read-committed'],
       'the read at event 3 by process 1 sees 7, whose addition by process 0 (event 0) failed',
     ],
     [
-      'is in it twice',
+      'occurs twice',
       [...added, ...read([7, 7])],
       'duplicate-elements',
       [],
       'the read at event 3 by process 1 has 7 more than once, which was added once',
     ],
-  ] as const)('with an element that %s is told so', (_, lines, name, violates, sentence) => {
+  ] as const)('reports an element that %s', (_, lines, name, violates, sentence) => {
     const { findings, verdict } = judgeSet(events(...lines))
     expect(verdict).toBe('violated')
     expect(findings.map((finding) => [finding.name, finding.violates, finding.sentence])).toEqual([[name, violates, sentence]])
@@ -178,31 +184,31 @@ describe('a set', () => {
     ['a read of null', 'unknown', [...added, ...read(null)]],
     ['no read', 'unknown', added],
     ['nothing', 'unknown', []],
-  ] as const)('with %s: %s', (_, verdict, lines) => {
+  ] as const)('given %s: %s', (_, verdict, lines) => {
     expect(judgeSet(events(...lines)).verdict).toBe(verdict)
   })
 
-  it('is judged object by object', () => {
+  it('checks each key separately', () => {
     const keyed = (key: Value): HistoryEvent<Value>[] =>
       events([0, 'invoke', 'add', 7, 'x'], [0, 'ok', 'add', 7, 'x'], [1, 'invoke', 'read', null, key], [1, 'ok', 'read', [], key])
     expect(judgeSet(keyed('y')).verdict).toBe('unknown')
     expect(judgeSet(keyed('x')).verdict).toBe('violated')
   })
 
-  it('tells of ten lost elements and counts all', () => {
+  it('describes ten lost elements and counts all of them', () => {
     const adds = Array.from({ length: 25 }, (_, i) => i).flatMap((i) => [[0, 'invoke', 'add', i] as const, [0, 'ok', 'add', i] as const])
     const { findings, counts } = judgeSet(events(...adds, ...read([])))
     expect([findings.length, counts.get('lost-element')]).toEqual([10, 25])
   })
 
   it.each([
-    ['another operation', [[0, 'invoke', 'ad', 7]], 'event 0: set workload: unknown operation "ad"; did you mean "add"?'],
+    ['an unknown operation', [[0, 'invoke', 'ad', 7]], 'event 0: set workload: unknown operation "ad"; did you mean "add"?'],
     ['a read of a number', read(7), 'event 1: a set is read as 7, expected the list of its elements'],
-  ] as const)('with %s is refused', (_, lines, message) => {
+  ] as const)('rejects %s', (_, lines, message) => {
     expect(() => judgeSet(events(...lines))).toThrow(message)
   })
 
-  it('of a hundred thousand elements that is read ten times is judged in seconds', () => {
+  it('handles ten reads of 100,000 elements', () => {
     const history: HistoryEvent<Value>[] = []
     const size = 100_000
     const record = (type: HistoryEvent['type'], f: string, value: Value): void =>

@@ -16,7 +16,7 @@ interface Workload {
   readonly bugs: readonly string[]
   readonly live: (numbers: readonly number[], bug: { readonly name: string; readonly after: number } | null) => Lived
   readonly judge: (history: History) => WorkloadDecision
-  /** Whether what the clients saw is wrong, found out by brute force. */
+  /** Returns whether brute force finds a violation in the history. */
   readonly shows: (history: History) => boolean
 }
 
@@ -45,8 +45,8 @@ const workloads: readonly Workload[] = [
 const ticks = fc.noBias(fc.array(fc.nat({ max: 9999 }), { minLength: 30, maxLength: 70 }))
 const after = fc.nat({ max: 3 })
 
-describe.each(workloads)('what clients saw of a $name', ({ bugs, live, judge, shows }) => {
-  it('that is right is never wrong', () => {
+describe.each(workloads)('checking a simulated $name', ({ bugs, live, judge, shows }) => {
+  it('reports nothing for a correct store', () => {
     const verdicts = { holds: 0, unknown: 0, violated: 0 }
     fc.assert(
       fc.property(ticks, (numbers) => {
@@ -60,7 +60,7 @@ describe.each(workloads)('what clients saw of a $name', ({ bugs, live, judge, sh
     expect(verdicts.holds).toBeGreaterThan(effort(200))
   })
 
-  it.each(bugs)('that has a %s is wrong exactly where brute force says that it shows', (name) => {
+  it.each(bugs)('detects the bug "%s" exactly when brute force does', (name) => {
     let found = 0
     fc.assert(
       fc.property(ticks, after, (numbers, operations) => {
@@ -74,8 +74,8 @@ describe.each(workloads)('what clients saw of a $name', ({ bugs, live, judge, sh
   })
 })
 
-describe('the transfer that a wrong total is told to come from', () => {
-  it.each(['lost credit', 'lost debit', 'doubled credit'])('is the one in which a %s was planted', (name) => {
+describe('the diagnosis of a wrong total', () => {
+  it.each(['lost credit', 'lost debit', 'doubled credit'])('blames the transfer into which a %s was injected', (name) => {
     const told = { singled: 0, fitting: 0, none: 0 }
     fc.assert(
       fc.property(ticks, after, (numbers, operations) => {
@@ -106,7 +106,7 @@ function misesTotal(history: History): boolean {
 
 type Steps = readonly (readonly [f: string, key: number, value: number | null])[]
 
-/** Two reads that no order of the writes explains, or one that sees a write that failed. */
+/** Returns whether the history has a long fork or a read of a failed write. */
 function forks(history: History): boolean {
   const all = spans(history)
   const written = new Set(
