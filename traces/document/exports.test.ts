@@ -11,8 +11,8 @@ function counterexample(model: Parameters<typeof check>[0], bug: string): Replay
   return replay(model, violation.trace)
 }
 
-describe('a trace in Mermaid', () => {
-  it('has a participant a node, a message where it arrives, and what is on its way last', () => {
+describe('traceMermaid', () => {
+  it('declares a participant per node and draws each message at the step that delivers it', () => {
     const lines = traceMermaid(counterexample(raft, 'commit-on-half'))
       .split('\n')
       .map((line) => line.trim())
@@ -22,7 +22,7 @@ describe('a trace in Mermaid', () => {
     expect(lines.filter((line) => line.startsWith('Note over'))).toHaveLength(counterexample(raft, 'commit-on-half').trace.steps.length)
   })
 
-  it('is a loop where the trace is one', () => {
+  it('marks the loop of a lasso', () => {
     const replayed = counterexample(peterson, 'after-you')
     const text = traceMermaid(replayed)
     expect(replayed.trace.loop).toBeDefined()
@@ -57,7 +57,7 @@ it.each([
   expect(traceMermaid(storing(text))).toContain(expected)
 })
 
-describe('a trace in ITF', () => {
+describe('traceItf', () => {
   it.each([
     [-3, { '#bigint': '-3' }],
     [1e22, { '#bigint': '10000000000000000000000' }],
@@ -66,7 +66,7 @@ describe('a trace in ITF', () => {
     expect(JSON.parse(traceItf(storing(number))).states[1].slot).toEqual({ '#map': [[{ '#bigint': '0' }, expected]] })
   })
 
-  it('has the states of the trace, families as maps, numbers exact, and how each came about', () => {
+  it('writes every state with its action, encoding families as maps and integers as bigints', () => {
     const replayed = counterexample(raft, 'commit-on-half')
     const { vars, states } = JSON.parse(traceItf(replayed)) as { vars: string[]; states: Record<string, unknown>[] }
     expect(states).toHaveLength(replayed.trace.steps.length + 1)
@@ -76,7 +76,7 @@ describe('a trace in ITF', () => {
     expect(server['#map'][0]?.[1].currentTerm).toEqual({ '#bigint': expect.stringMatching(/^\d+$/) })
   })
 
-  it('keeps the values of a slot that is called as our own variable', () => {
+  it('renames the action variable if the model has a slot named action', () => {
     const model = defineModel({
       name: 'valve',
       about: 'A valve',
@@ -100,7 +100,7 @@ describe('a trace in ITF', () => {
     ])
   })
 
-  it('writes sets as sets', () => {
+  it('encodes set slots as #set', () => {
     const { properties } = check(twoPhaseCommit, {})
     const witness = Object.values(properties).find(({ trace }) => trace !== null)?.trace
     if (witness === undefined || witness === null) throw new Error('there is no witness')

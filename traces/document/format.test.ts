@@ -12,7 +12,7 @@ const trace = pathOf(election, { property: 'oneLeader' }, [
   ['timeout', 2],
 ])
 
-/** The error of reading a text, which must be one line. */
+/** Returns the error message from reading `text`, and asserts that it is a single line. */
 function refusal(text: string): string {
   try {
     readTrace(text, 'trace.json')
@@ -24,21 +24,21 @@ function refusal(text: string): string {
   throw new Error('was read')
 }
 
-/** The trace with one field changed, as text. */
+/** Serializes the trace with one field replaced. */
 function withField(name: string, value: unknown): string {
   return JSON.stringify({ ...trace, [name]: value })
 }
 
 describe('a trace document', () => {
-  it('reads back as it was written', () => {
+  it('round-trips through writeTrace and readTrace', () => {
     expect(readTrace(writeTrace(trace), 'x')).toEqual(trace)
     const extended = { ...trace, file: '../my-model.ts', part: 'one' }
     expect(readTrace(writeTrace(extended), 'x')).toEqual(extended)
   })
 
-  it('reads back whatever values it holds', () => {
+  it('round-trips arbitrary JSON values', () => {
     const json = fc.jsonValue({ maxDepth: 2 }).map((value) => JSON.parse(JSON.stringify(value)) as never)
-    // No slot is called that: a model cannot read it.
+    // A model cannot have a slot named `__proto__`.
     const name = fc.string().filter((text) => text !== '__proto__')
     const documents = fc.record({
       message: fc.string({ unit: 'binary' }),
@@ -86,13 +86,13 @@ describe('a trace document', () => {
     `)
   })
 
-  it('leaves out fields that it does not know', () => {
+  it('drops unknown fields when read', () => {
     expect(readTrace(withField('later', 1), 'x')).toEqual(trace)
   })
 })
 
-describe('a file that is no trace', () => {
-  it('is refused where it is not JSON, with the place', () => {
+describe('readTrace', () => {
+  it('rejects invalid JSON and reports the position', () => {
     expect(refusal('{"schema": 1,\n  "model": }')).toMatch(/^trace\.json: .*not valid JSON \(.*\); write the trace again/)
     expect(refusal(writeTrace(trace).slice(0, 300))).toMatch(/^trace\.json: .*not valid JSON/)
     expect(refusal('{"a": 1,\n x}')).toContain('line 2, column 2: not valid JSON')
@@ -100,20 +100,20 @@ describe('a file that is no trace', () => {
   })
 
   it.each(['[]', 'null', '3', '"text"', '{}', '{"#meta": {}, "vars": [], "states": []}'])(
-    'is refused where it is something else: %s',
+    'rejects JSON that is not a trace: %s',
     (text) => {
       expect(refusal(text)).toBe('trace.json: not a Counterpoint trace: "schema" is missing; write one with counterpoint check --out')
     },
   )
 
-  it('is refused where it has another schema version', () => {
+  it('rejects an unsupported schema version', () => {
     expect(refusal(withField('schema', 3))).toBe(
       'trace.json: schema: expected 1 or 2, found 3; read it with the Counterpoint version that wrote it, or check the model again',
     )
     expect(refusal(withField('schema', 'itf'))).toContain('schema: expected 1 or 2, found "itf"')
   })
 
-  it('is refused where a field is missing or wrong, with its path', () => {
+  it('reports the path of a missing or invalid field', () => {
     const remedy = '; write the trace again with counterpoint check --out'
     expect(refusal(withField('model', undefined))).toBe(`trace.json: model: missing (expected string)${remedy}`)
     expect(refusal(withField('constants', { nodes: [3] }))).toContain('trace.json: constants.nodes: ')

@@ -24,7 +24,7 @@ function refusal(trace: TraceDocument): string {
 }
 
 describe('a lasso', () => {
-  it('goes through a document unchanged, and is verified by replay', () => {
+  it('round-trips through a trace document and is verified by replay', () => {
     const read = readTrace(writeTrace(politeness), 'trace.json')
     expect(read).toEqual(politeness)
     expect(read.loop).toBe(4)
@@ -36,7 +36,7 @@ describe('a lasso', () => {
     })
   })
 
-  it('keeps in its document that fairness was left aside', () => {
+  it('records in its document that fairness was disabled', () => {
     const stop = lasso(tokenRing, 'node1GetsIn', { fairness: false })
     const read = readTrace(writeTrace(stop), 'trace.json')
     expect(read).toMatchObject({ fairness: false, loop: 1 })
@@ -48,12 +48,12 @@ describe('a lasso', () => {
     })
   })
 
-  it('is none where its last state is another than the one that it goes back to', () => {
+  it('is not a counterexample if its last state differs from the start of its loop', () => {
     const open = { ...politeness, loop: 3 }
     expect(replay(peterson, open)).toMatchObject({ finding: null, refused: 'its last state differs from the state after step 3' })
   })
 
-  it('is none where it satisfies the property', () => {
+  it('is not a counterexample if it satisfies the property', () => {
     const { steps } = politeness
     const inside = [...steps.slice(0, 2), { action: 'enter', args: [0], process: 0 }]
     expect(replay(peterson, { ...politeness, fairness: false, steps: inside, loop: 3 })).toMatchObject({
@@ -62,7 +62,7 @@ describe('a lasso', () => {
     })
   })
 
-  it('is refused without a loop, with one beyond its end, and with one that its property cannot use', () => {
+  it('is rejected if its loop is missing, out of range or attached to a safety property', () => {
     const { loop: _, ...endless } = politeness
     expect(refusal(endless)).toBe('the trace has no loop, which a property of kind leadsTo needs')
     expect(refusal({ ...politeness, loop: 7 })).toContain('loop: 7 is greater than the 6 steps of the trace')
@@ -72,7 +72,7 @@ describe('a lasso', () => {
     )
   })
 
-  it('stays as it is when counterexamples are minimized', () => {
+  it('is unchanged by minimization', () => {
     expect(minimize(peterson, politeness)).toBe(politeness)
     const result = check(peterson, { bugs: ['after-you'], strategy: 'dfs', properties: ['process0GetsIn'] })
     const { value } = [...drain(minimizingResult(peterson, result))].at(-1) as { value: typeof result }
@@ -81,8 +81,8 @@ describe('a lasso', () => {
   })
 })
 
-describe('the picture of a lasso', () => {
-  it('brackets what is repeated for ever', () => {
+describe('showTrace on a lasso', () => {
+  it('brackets the steps of the loop', () => {
     const text = showTrace(peterson, politeness)
     expect(text).toContain('4 steps, then 2 steps repeated forever, by')
     expect(text.slice(text.indexOf('   4  '), text.indexOf('● acts'))).toMatchInlineSnapshot(`
@@ -107,7 +107,7 @@ describe('the picture of a lasso', () => {
     `)
   })
 
-  it('says so where nothing happens any more, even from the beginning', () => {
+  it('reports stuttering in the initial state', () => {
     const idle = defineModel({
       name: 'idle',
       about: '',
@@ -128,7 +128,7 @@ describe('the picture of a lasso', () => {
     `)
   })
 
-  it('says why a lasso is none any more', () => {
+  it('explains why a lasso is no longer a counterexample', () => {
     const text = showTrace(peterson, { ...politeness, bugs: [], steps: politeness.steps.slice(0, 4) })
     expect(text.replaceAll(/\s+/g, ' ')).toContain(
       'is not violated forever any more, because it is unfair: enter(0) is weakly fair and enabled throughout the loop, but never taken',

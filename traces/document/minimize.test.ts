@@ -9,7 +9,7 @@ import type { TraceDocument } from './format.ts'
 import { minimize, minimizing, minimizingResult } from './minimize.ts'
 import { replay } from './replay.ts'
 
-/** Whether a trace runs and ends in the claim: the definition, without any of the cleverness. */
+/** Tests by plain replay whether a trace runs and establishes its claim. */
 function shows(model: Model, trace: TraceDocument): boolean {
   try {
     return replay(model, trace).finding !== null
@@ -24,7 +24,7 @@ function expectMinimal(model: Model, trace: TraceDocument): void {
     expect(shows(model, { ...trace, steps: trace.steps.toSpliced(i, 1) }), `step ${i + 1} can go`).toBe(false)
 }
 
-/** Minimizes random walks to violations, and holds each against the definition. */
+/** Minimizes random walks that end in a violation, and asserts that each result is 1-minimal. */
 function minimizesWalks(model: Model, options: ProgramOptions & { readonly property: string }, numRuns: number): void {
   let minimized = 0
   fc.assert(
@@ -44,20 +44,20 @@ function minimizesWalks(model: Model, options: ProgramOptions & { readonly prope
       expect(minimal.part).toBe(replay(model, trace).finding?.part)
       expectMinimal(model, minimal)
     }),
-    // Always the same walks: how many of them find a violation is part of what is tested.
+    // Use a fixed seed, because the number of violating walks is also asserted.
     { numRuns, seed: 2026 },
   )
   expect(minimized, 'enough walks find a violation').toBeGreaterThan(numRuns / 6)
 }
 
 describe('a minimized counterexample', () => {
-  it('is 1-minimal, through a network with faults', () => {
+  it('is 1-minimal in a model with network faults', () => {
     const faults = { drops: 3, duplicates: 10, partitions: 3 }
     minimizesWalks(election, { constants: { ...faults, nodes: 3 }, bugs: ['votes-twice'], property: 'oneLeader' }, 12)
     minimizesWalks(election, { constants: { ...faults, order: 'fifo' }, bugs: ['votes-twice'], property: 'oneLeader' }, 12)
   })
 
-  it('is 1-minimal for a property of parts, and of steps', () => {
+  it('is 1-minimal for properties with parts and for step properties', () => {
     minimizesWalks(counters, { property: 'goals' }, 25)
     minimizesWalks(counters, { property: 'slowly' }, 25)
   })
@@ -72,7 +72,7 @@ describe('a minimized counterexample', () => {
     )
   })
 
-  it('ends in the part that failed first, not in another one', () => {
+  it('violates the same part of the property as the original', () => {
     const trace = pathOf(counters, { property: 'goals' }, [
       ['raise', 0],
       ['raise', 1],
@@ -86,7 +86,7 @@ describe('a minimized counterexample', () => {
     expect(minimal).toMatchObject({ part: 'others', message: 'others: another counter is there' })
   })
 
-  it('ends at the first violation on the way, even in the initial state', () => {
+  it('ends at the first violation, even if that is the initial state', () => {
     const steps: [string, number][] = [
       ['raise', 0],
       ['raise', 0],
@@ -97,7 +97,7 @@ describe('a minimized counterexample', () => {
     expect(minimize(counters, pathOf(counters, { property: 'goals', constants: { goal: 0 } }, [['look', 1]])).steps).toHaveLength(0)
   })
 
-  it('takes a walk of hundreds of steps in its stride', () => {
+  it('has fewer than 20 steps for a walk of over 100', () => {
     const walks = [1, 2, 3, 4, 5, 6, 7, 8].map((seed) =>
       walkTo(
         election,
@@ -114,13 +114,13 @@ describe('a minimized counterexample', () => {
   })
 })
 
-describe('minimizing', () => {
-  it('is of no use where the trace does not show what it claims', () => {
+describe('minimization', () => {
+  it('throws if the trace does not violate its property', () => {
     const trace = pathOf(election, { property: 'oneLeader' }, [['timeout', 0]])
     expect(() => minimize(election, trace)).toThrow('the trace does not show its property, oneLeader; there is nothing to minimize')
   })
 
-  it('returns a shorter counterexample where it is stopped early', () => {
+  it('returns a valid counterexample when stopped early', () => {
     const { trace } = check(election, { constants: { duplicates: 20 }, bugs: ['votes-twice'], strategy: 'random' })
       .violations[0] as Violation
     const run = minimizing(election, trace)
@@ -129,7 +129,7 @@ describe('minimizing', () => {
     expect(stopped.done && shows(election, stopped.value)).toBe(true)
   })
 
-  it('shortens every counterexample of a check, and says the same of them everywhere', () => {
+  it('minimizes every counterexample of a check result and updates its property results', () => {
     const result = check(election, { bugs: ['votes-twice'], strategy: 'random', maxViolations: 3 })
     const run = minimizingResult(election, result)
     let next = run.next()

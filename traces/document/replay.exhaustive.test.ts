@@ -25,7 +25,7 @@ function refusal(model: Model, trace: TraceDocument): string {
 }
 
 describe('replay', () => {
-  it.each(['bfs', 'dfs', 'random', 'pct'] as const)('finds what %s has found, at the end of the trace', (strategy) => {
+  it.each(['bfs', 'dfs', 'random', 'pct'] as const)('confirms the violation found by %s', (strategy) => {
     const trace = counterexample(strategy)
     const { states, transitions, finding } = replay(election, trace)
     expect(transitions).toHaveLength(trace.steps.length)
@@ -33,14 +33,14 @@ describe('replay', () => {
     expect(finding).toMatchObject({ property: 'oneLeader', kind: 'always', message: trace.message })
   })
 
-  it('finds the violations and witnesses of every model here', () => {
+  it('confirms the violations and witnesses of every built-in model', () => {
     for (const model of models) {
       const { properties } = check(model, { maxStates: 2000 })
       for (const { trace } of Object.values(properties)) if (trace) expect(replay(model, trace).finding?.property).toBe(trace.property)
     }
   })
 
-  it('finds violations by a step, of a part, and in the initial state', () => {
+  it('confirms violations of a step property, of a named part and in the initial state', () => {
     const steps: [string, number][] = [
       ['raise', 1],
       ['raise', 1],
@@ -56,7 +56,7 @@ describe('replay', () => {
     expect(replay(counters, none).finding?.part).toBe('zero')
   })
 
-  it('says so where the violation no longer occurs', () => {
+  it('returns no finding if the violation no longer occurs', () => {
     const fixed = pathOf(election, { ...options, bugs: [] }, [['timeout', 0]])
     expect(replay(election, fixed).finding).toBeNull()
     const part = {
@@ -71,7 +71,7 @@ describe('replay', () => {
   })
 })
 
-describe('a trace that does not fit the model any more', () => {
+describe('replay of a trace that no longer fits the model', () => {
   const trace = pathOf(election, options, [
     ['timeout', 0],
     ['timeout', 1],
@@ -80,12 +80,12 @@ describe('a trace that does not fit the model any more', () => {
   const again = '; run counterpoint check --out to write a new one'
   const unfit = 'model election no longer allows this trace: '
 
-  it('is refused at the step of an unknown action', () => {
+  it('rejects a step with an unknown action', () => {
     const steps = trace.steps.map((step, i) => (i === 1 ? { ...step, action: 'elect' } : step))
     expect(refusal(election, { ...trace, steps })).toBe(`${unfit}step 2, elect(1), is not possible: unknown action elect${again}`)
   })
 
-  it('is refused at the step that is not enabled', () => {
+  it('rejects a step that is not enabled', () => {
     const steps = [...trace.steps, ...trace.steps]
     expect(refusal(election, { ...trace, steps })).toMatch(
       /: step 4, timeout\(0\), is not possible: action timeout is not enabled with these arguments; run counterpoint check/,
@@ -96,7 +96,7 @@ describe('a trace that does not fit the model any more', () => {
     )
   })
 
-  it('is refused at the step that leaves the boundary', () => {
+  it('rejects a step that leaves the boundary', () => {
     const bounded: Model = {
       ...election,
       spec: { ...election.spec, boundary: (s) => (s['server'] as { role: string }[])[1]?.role === 'follower' },
@@ -104,7 +104,7 @@ describe('a trace that does not fit the model any more', () => {
     expect(refusal(bounded, trace)).toContain('step 2, timeout(1), is not possible: it leaves the boundary')
   })
 
-  it('is refused where a constant, a bug or the property is unknown or out of range', () => {
+  it('rejects an unknown or invalid constant, bug or property', () => {
     expect(refusal(election, { ...trace, constants: { ...trace.constants, node: 3 } })).toBe(
       `${unfit}model election: unknown constant "node"; did you mean "nodes"?${again}`,
     )
@@ -116,7 +116,7 @@ describe('a trace that does not fit the model any more', () => {
     expect(refusal(election, { ...trace, kind: 'step' })).toContain('property oneLeader is now of kind always, but step in the trace')
   })
 
-  it('is refused where its initial state no longer is one, naming the slot', () => {
+  it('rejects a changed initial state and names the slot', () => {
     const started = { ...trace.initial, 'server[1]': { role: 'leader' } }
     expect(refusal(election, { ...trace, initial: started })).toBe(
       `${unfit}its initial state is not one of the model's: server[1] is {role: leader} in the trace, now {role: follower, term: 0, votedFor: null, votes: []}${again}`,
@@ -126,11 +126,11 @@ describe('a trace that does not fit the model any more', () => {
     expect(refusal(election, { ...trace, initial: { ...trace.initial, clock: 0 } })).toContain('the model has no slot clock')
   })
 
-  it('is refused where it is of another model', () => {
+  it('rejects a trace of another model', () => {
     expect(refusal(counters, trace)).toBe('the trace is of model election, not of model counters')
   })
 
-  it('passes on what the model itself throws', () => {
+  it('propagates an exception thrown by the model', () => {
     const broken = defineModel({
       name: 'broken',
       about: 'throws',
@@ -154,7 +154,7 @@ describe('a trace that does not fit the model any more', () => {
 })
 
 describe('stepText', () => {
-  it('shows the action with its arguments, cut where they are long', () => {
+  it('formats the action and its arguments, truncating long ones', () => {
     expect(stepText({ action: 'stop', args: [] })).toBe('stop()')
     expect(stepText({ action: 'receive', args: [1, { from: 0, message: { kind: 'ping' } }] })).toBe('receive(1, {from: 0, message: ping})')
     expect(stepText({ action: 'put', args: ['x'.repeat(100)] }, 20)).toBe(`put(${'x'.repeat(19)}…)`)

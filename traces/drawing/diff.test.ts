@@ -13,7 +13,7 @@ function told(before: Json, after: Json): string[] {
 const entry = (term: number): Json => ({ term, value: 'some value' })
 
 describe('diff', () => {
-  it('finds nothing between equal values, whatever the order of their keys', () => {
+  it('returns no changes for equal values, regardless of key order', () => {
     expect(told({ a: 1, b: [2] }, { b: [2], a: 1 })).toEqual([])
   })
 
@@ -26,29 +26,29 @@ describe('diff', () => {
     expect(told(1, null)).toEqual(['x: 1 -> null'])
   })
 
-  it('tells fields that came from fields that went', () => {
+  it('distinguishes added fields from removed fields', () => {
     expect(told({ a: 1, b: 2 }, { a: 1, c: 3 })).toEqual(['x.b - 2', 'x.c + 3'])
   })
 
-  it('shows another variant as a whole', () => {
+  it('reports a change of variant as a whole-value replacement', () => {
     expect(told({ is: 'candidate', votes: [1] }, { is: 'leader', next: [2] })).toEqual(['x: candidate{votes: [1]} -> leader{next: [2]}'])
     expect(told({ a: 1 }, { b: 2 })).toEqual(['x: {a: 1} -> {b: 2}'])
     expect(told({ kind: 'on' }, { kind: 'off' })).toEqual(['x.kind: on -> off'])
   })
 
-  it('shows short arrays as a whole', () => {
+  it('reports a change to a short array as a whole-value replacement', () => {
     expect(told([1, 2], [1, 2, 3])).toEqual(['x: [1, 2] -> [1, 2, 3]'])
     expect(told([], [entry(1)])).toEqual(['x[0] + {term: 1, value: "some value"}'])
   })
 
-  it('shows of long arrays what was changed, appended or cut off', () => {
+  it('reports changed, appended and removed elements of a long array', () => {
     const log = [entry(1), entry(1), entry(2)]
     expect(told(log, [...log, entry(3)])).toEqual(['x[3] + {term: 3, value: "some value"}'])
     expect(told(log, log.slice(0, 1))).toEqual(['x[1] - {term: 1, value: "some value"}', 'x[2] - {term: 2, value: "some value"}'])
     expect(told(log, [entry(1), entry(7), entry(2)])).toEqual(['x[1].term: 1 -> 7'])
   })
 
-  it('shows long arrays as a whole where most of them changed', () => {
+  it('reports a long array as replaced if most elements changed', () => {
     const before = [entry(1), entry(2), entry(3)]
     expect(told(before, [entry(4), entry(5), entry(6)])).toHaveLength(1)
     expect(told(before, [entry(9), entry(2)])).toHaveLength(1)

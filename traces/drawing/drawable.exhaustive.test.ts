@@ -1,4 +1,4 @@
-/** Traces are drawn without their models as they are drawn with them. */
+/** Checks that traces render identically with and without their models. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { models } from '../../models/index.ts'
@@ -19,7 +19,7 @@ function replayed(name: string): Replay {
   const model = models.find((one) => one.name === trace.model)
   if (model === undefined) throw new Error(`no model ${trace.model}`)
   const again = replay(model, trace)
-  // Its sentence may have been rewritten since.
+  // The model's message may have been reworded since the trace was recorded.
   if (again.finding === null) return again
   const { part } = again.finding
   return { ...again, trace: { ...trace, ...(part !== null && { part }), message: findingText(again.finding) } }
@@ -31,8 +31,8 @@ function stored(trace: TraceDocument): Drawable {
   return drawable
 }
 
-describe('a trace that holds its own drawing', () => {
-  it.each(readdirSync(folder))('is drawn alike with and without its model: %s', (name) => {
+describe('a self-contained trace', () => {
+  it.each(readdirSync(folder))('renders identically with and without its model: %s', (name) => {
     const known = replayed(name)
     const alone = stored(selfContained(known))
     const text = showReplay(alone, { width: 2000 })
@@ -43,19 +43,19 @@ describe('a trace that holds its own drawing', () => {
     const { properties, ...view } = traceView(alone)
     const { properties: judged, ...same } = traceView(known)
     expect(view).toEqual(same)
-    // Without the model, nobody judges the states before the last.
+    // Without the model, properties cannot be evaluated in intermediate states.
     expect(properties.map(({ name, sentence, message }) => ({ name, sentence, message }))).toEqual(
       judged.slice(0, 1).map(({ name, sentence, message }) => ({ name, sentence, message })),
     )
   })
 
-  it('is refused where it speaks of a slot that the trace has not', () => {
+  it('is rejected if a step record names an unknown slot', () => {
     const trace = selfContained(replayed('raft.commit-on-half.json'))
     const text = writeTrace(trace).replace('"writes":{"server[0]":', '"writes":{"sever[0]":')
     expect(() => readTrace(text, 't.json')).toThrow('t.json: steps[0].did: the trace has no slot sever[0]; write the trace again')
   })
 
-  it('is not there in traces of schema 1', () => {
+  it('cannot be built from a schema 1 trace', () => {
     expect(storedDrawable(replayed('raft.commit-on-half.json').trace, outdated)).toBeNull()
   })
 })

@@ -14,8 +14,8 @@ const state = (roles: readonly string[], more = {}) => ({
   ...more,
 })
 
-describe('the state of lanes', () => {
-  it('is a table with a row for each field: words first, and those of further slots by the names of their slots', () => {
+describe('lane state', () => {
+  it('has one table row per field, with one-word fields first and secondary slots prefixed by name', () => {
     const initial = state(['follower', 'follower'])
     const [table, ...others] = laneTables(servers, [initial])
     expect(others).toEqual([])
@@ -28,12 +28,12 @@ describe('the state of lanes', () => {
     ])
   })
 
-  it('has a table for each kind of lanes, and none for those without slots', () => {
+  it('has one table per kind of lane, and none for lanes without slots', () => {
     const lanes = [...servers, { slots: ['client[0]'] }, { slots: [] }]
     expect(laneTables(lanes, [state(['a', 'a'], { 'client[0]': 1 })]).map((table) => table.lanes)).toEqual([[0, 1], [2]])
   })
 
-  it('is a word where a field is one all along and changes, ranked by when it comes', () => {
+  it('uses a changing one-word field as the status, ranked by first appearance', () => {
     const roles = [
       ['follower', 'follower'],
       ['candidate', 'follower'],

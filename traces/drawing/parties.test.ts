@@ -35,7 +35,7 @@ interface Given {
   readonly by?: string
 }
 
-/** A client asks a node, which tells the other one; a letter to a witness takes its time. */
+/** Roles and calls for `store`: a client calls a node directly, and its letter to the witness stays in flight for a step. */
 const named: Given = {
   by: 'client',
   roles: () => ({ node: 2, client: 2, witness: null }),
@@ -114,7 +114,7 @@ const traceOf = (model: Model): TraceDocument => pathOf(model, { property: 'quie
 const storyOf = (model: Model): TraceStory => tellStory(executionOf(replay(model, traceOf(model))))
 
 describe('parties', () => {
-  it('have lanes of their own where clients and nodes are numbered alike, and messages go between them', () => {
+  it('get separate lanes when clients and nodes have the same numbers', () => {
     const { nodes, parties, steps: told } = storyOf(store(named))
     expect(nodes.map((lane) => parties.nameOf(lane))).toEqual(['node 0', 'node 1', 'client 0', 'client 1', 'witness'])
     const name = (lane: number | null): string => (lane === null ? 'nobody' : parties.nameOf(lane))
@@ -133,7 +133,7 @@ describe('parties', () => {
     ])
   })
 
-  it('are drawn in the terminal by short names, which a legend explains', () => {
+  it('are abbreviated in the terminal, with a legend', () => {
     const text = showTrace(store(named), traceOf(store(named)))
     expect(text.slice(text.indexOf('\n      n0'), text.indexOf('finally'))).toMatchInlineSnapshot(`
       "
@@ -165,7 +165,7 @@ describe('parties', () => {
     expect(text).toContain('n node   c client   w witness   ● acts')
   })
 
-  it('are drawn in two lines of names where lanes stand close, and in none where there is no room', () => {
+  it('use a two-line header when lanes are narrow, and inline names when lanes do not fit', () => {
     const narrow = showTrace(store(named), traceOf(store(named)), { width: 42 })
     expect(narrow.split('\n').filter((line) => /^ +[nc01] [nc01] /.test(line))).toEqual(['      n n c c w', '      0 1 0 1'])
     const none = showTrace(store({ ...named, roles: () => ({ node: 2, client: 20, witness: null }) }), traceOf(store(named)), { width: 60 })
@@ -173,7 +173,7 @@ describe('parties', () => {
     expect(none).toContain('node 0 to client 0: done')
   })
 
-  it('are participants in Mermaid, and lanes with names in a report', () => {
+  it('are named in Mermaid diagrams and HTML reports', () => {
     const replayed = replay(store(named), traceOf(store(named)))
     const lines = traceMermaid(replayed).split('\n  ')
     expect(lines.slice(1, 8)).toEqual([
@@ -199,7 +199,7 @@ describe('parties', () => {
     ])
   })
 
-  it('are numbers where a model names no roles, and nothing else of the picture changes', () => {
+  it('are numbered if the model declares no roles', () => {
     const replayed = replay(election, pathOf(election, { property: 'oneLeader' }, [['timeout', 0]]))
     const { lanes } = pathView(executionOf(replayed))
     expect(lanes).toEqual(['0', '1', '2'].map((name) => ({ name, short: name, kind: 'node', slots: [`server[${name}]`] })))
@@ -208,7 +208,7 @@ describe('parties', () => {
     expect(text).not.toContain('client')
   })
 
-  it('cost a search nothing: who acts and what is called is not asked for', () => {
+  it('do not affect a search, which never evaluates calls', () => {
     const refuse = (): never => {
       throw new Error('is for pictures')
     }
@@ -225,11 +225,15 @@ describe('parties', () => {
     ],
     ['no roles at all', { by: 'client' }, /unknown role "client"; the model declares no `roles`$/],
     [
-      'half a client',
+      'a fractional role count',
       { ...named, roles: () => ({ node: 2, client: 1.5, witness: null }) },
       /roles of model store: "client" has the count 1.5; expected a whole number/,
     ],
-    ['one client of two', { ...named, roles: () => ({ node: 2, client: 0, witness: null }) }, /client 0 does not exist; the model has 0$/],
+    [
+      'a party number beyond the role count',
+      { ...named, roles: () => ({ node: 2, client: 0, witness: null }) },
+      /client 0 does not exist; the model has 0$/,
+    ],
     [
       'a call that throws',
       {
@@ -241,17 +245,17 @@ describe('parties', () => {
       /^calls of model store threw: no such thing$/,
     ],
     [
-      'a call to nobody',
+      'a call to an unknown role',
       { ...named, calls: () => [{ from: ['client', 0], to: ['nobody', 0] }] },
       /calls of model store: unknown role "nobody"; expected one of node, client, witness$/,
     ],
-  ])('are told apart from %s', (_, given, message) => {
+  ])('raise an error for %s', (_, given, message) => {
     expect(() => storyOf(store(given))).toThrow(message)
   })
 })
 
 describe('a family of collections', () => {
-  /** Cashiers sort receipts into boxes by tax rate. There are as many boxes as cashiers, and nobody sends anything. */
+  /** A model with as many boxes as processes, which could be mistaken for mailboxes although nothing is sent. */
   const till = (of: typeof bags | typeof fifos | typeof sets): Model =>
     defineModel({
       name: 'till',
@@ -274,7 +278,7 @@ describe('a family of collections', () => {
     ['bags', bags],
     ['fifos', fifos],
     ['sets', sets],
-  ])('of %s shows its contents, and no messages', (_, of) => {
+  ])('of %s is drawn as state, not as messages', (_, of) => {
     const model = till(of)
     const trace = pathOf(model, { property: 'open' }, [['sort', 0]])
     const replayed = replay(model, trace)
@@ -312,13 +316,13 @@ describe('an action without `by`', () => {
     return tellStory(executionOf(replay(model, pathOf(model, { property: 'open' }, [['serve', 1]])))).steps[0]?.lane
   }
 
-  it('is taken by the party of its number', () => {
+  it('is assigned to the lane of its process number', () => {
     expect(laneOf(ids(3), {})).toBe(1)
     expect(laneOf(ids(3), { clerk: 3, customer: 2 })).toBe(1)
     expect(laneOf(ids(2), {}, 3)).toBe(1)
   })
 
-  it('has no lane where the number may be that of another party, or of none', () => {
+  it('has no lane if its process number is ambiguous or out of range', () => {
     expect(laneOf(ids(2), { clerk: 2, customer: 2 })).toBe(null)
     expect(laneOf(ids(2), { clerk: 3, customer: 2 })).toBe(null)
     expect(laneOf(ids(5), { clerk: 3 })).toBe(null)
@@ -326,10 +330,10 @@ describe('an action without `by`', () => {
   })
 })
 
-describe('the lanes of the models', () => {
+describe('lanes of the built-in models', () => {
   const lanesOf = ({ nodes, parties }: TraceStory): string => nodes.map((lane) => parties.nameOf(lane)).join(', ')
   const nameOf = ({ name }: Model): string => name
-  /** Thirty steps, one of every so many that are possible. */
+  /** Builds the timeline of a deterministic walk of up to 30 steps, choosing transitions with stride `every`. */
   const walked = (model: Model, every: number): TraceStory => {
     const instance = program(model)
     const sim = simulation(instance)
@@ -345,7 +349,7 @@ describe('the lanes of the models', () => {
     return tellStory(executionOf({ program: instance, states, transitions }))
   }
 
-  it('are of who takes part, by name where clients and servers are numbered alike', () => {
+  it('are named after the roles of each model', () => {
     expect(Object.fromEntries(models.map((model) => [nameOf(model), lanesOf(walked(model, 7))]))).toMatchInlineSnapshot(`
       {
         "abd-register": "0, 1, 2",
@@ -391,22 +395,19 @@ describe('the lanes of the models', () => {
     `)
   })
 
-  it.each(models.map((model) => [nameOf(model), model] as const))(
-    'of %s are the ends of every message, and where every step is taken',
-    (_, model) => {
-      for (const every of [1, 5, 11]) {
-        const { nodes, steps: taken, inFlight } = walked(model, every)
-        for (const { lane, called, sent, arrived } of taken) {
-          if (lane !== null) expect(nodes).toContain(lane)
-          for (const { from, to } of [...called, ...sent, ...arrived]) for (const end of [from, to]) expect(nodes).toContain(end)
-          for (const { from, to } of called) expect(from).not.toBe(to)
-        }
-        for (const { to } of inFlight) expect(nodes).toContain(to)
+  it.each(models.map((model) => [nameOf(model), model] as const))('include every acting party and message endpoint in %s', (_, model) => {
+    for (const every of [1, 5, 11]) {
+      const { nodes, steps: taken, inFlight } = walked(model, every)
+      for (const { lane, called, sent, arrived } of taken) {
+        if (lane !== null) expect(nodes).toContain(lane)
+        for (const { from, to } of [...called, ...sent, ...arrived]) for (const end of [from, to]) expect(nodes).toContain(end)
+        for (const { from, to } of called) expect(from).not.toBe(to)
       }
-    },
-  )
+      for (const { to } of inFlight) expect(nodes).toContain(to)
+    }
+  })
 
-  it('tell a request of client 0 to node 0 in dynamo from what node 0 does itself', () => {
+  it('distinguish client 0 from node 0 in dynamo', () => {
     const [violation] = check(dynamo, { bugs: ['last-message-wins'] }).violations
     const { steps: taken, parties } = tellStory(executionOf(replay(dynamo, violation?.trace as TraceDocument)))
     const [first] = taken
@@ -418,7 +419,7 @@ describe('the lanes of the models', () => {
     expect(first?.sent.map(({ from, to }) => [from ?? -1, to].map((lane) => parties.nameOf(lane)))).toEqual([['node 0', 'node 1']])
   })
 
-  it('show a request to the resource of chubby on its way, from the client to the resource', () => {
+  it('show a delayed request from a client to the resource in chubby', () => {
     const options = { bugs: ['no-sequencer-check'], properties: ['ordered'] }
     const [violation] = check(chubby, options).violations
     const replayed = replay(chubby, violation?.trace as TraceDocument)

@@ -28,8 +28,8 @@ const everyFault = pathOf(election, { ...options, constants: faults }, [
   ['receive', [1, 2], grant(2)],
 ])
 
-describe('the picture of a trace', () => {
-  it('shows an election that goes wrong: who sent what to whom, and what that changed', () => {
+describe('showTrace', () => {
+  it('draws the messages and state changes of an election counterexample', () => {
     const [violation] = check(election, { bugs: ['votes-twice'] }).violations
     expect(showTrace(election, violation?.trace as TraceDocument)).toMatchInlineSnapshot(`
       "election · bug votes-twice · 6 steps by breadth-first search
@@ -76,7 +76,7 @@ describe('the picture of a trace', () => {
     `)
   })
 
-  it('shows losses, repetitions, partitions and healing', () => {
+  it('draws dropped and duplicated messages, partitions and healing', () => {
     expect(showTrace(election, everyFault)).toMatchInlineSnapshot(`
       "election · bug votes-twice · 10 steps by breadth-first search
         nodes=3 order=fifo drops=1 duplicates=1 partitions=1 padding=0
@@ -127,7 +127,7 @@ describe('the picture of a trace', () => {
     `)
   })
 
-  it('names those who play a role, as the managers of two-phase commit do', () => {
+  it('names lanes after their roles', () => {
     const { properties } = check(twoPhaseCommit, { constants: { resourceManagers: 2 } })
     expect(showTrace(twoPhaseCommit, properties['allAbort']?.trace as TraceDocument)).toMatchInlineSnapshot(`
       "two-phase-commit · 2 steps by breadth-first search
@@ -154,7 +154,7 @@ describe('the picture of a trace', () => {
     `)
   })
 
-  it('shows the step that is wrong in itself', () => {
+  it('reports the violation of a step property', () => {
     const trace = pathOf(counters, { property: 'slowly', constants: { counters: 2 } }, [['raise', 0], ['look', 1], ['jump']])
     expect(showTrace(counters, trace)).toMatchInlineSnapshot(`
       "counters · 3 steps by breadth-first search
@@ -183,7 +183,7 @@ describe('the picture of a trace', () => {
     `)
   })
 
-  it('shows every kind of slot, and of value only what changed', () => {
+  it('draws every kind of slot, showing only the changed parts of values', () => {
     const shape = (i: number) =>
       (office.spec.actions as never as (on: object) => { set: { each: never[] } })({ action: (spec: object) => spec }).set.each[i] as never
     const trace = pathOf(office, { property: 'early' }, [
@@ -250,7 +250,7 @@ describe('the picture of a trace', () => {
     `)
   })
 
-  it('leaves the lanes out where there is no room for them, and says who sent a message instead', () => {
+  it('omits the lanes if they do not fit the width', () => {
     const trace = pathOf(election, { ...options, constants: { nodes: 9 } }, [
       ['timeout', 0],
       ['receive', 8, ask(0)],
@@ -300,14 +300,14 @@ describe('the picture of a trace', () => {
     `)
   })
 
-  it('says so where the violation no longer occurs', () => {
+  it('reports that the violation no longer occurs', () => {
     const fixed = pathOf(election, { ...options, bugs: [] }, [['timeout', 0]])
     const text = showTrace(election, { ...fixed, message: 'two lead' })
     expect(text).toContain('\n? oneLeader is not violated after step 1 any more; the trace claimed: two lead\n')
     expect(text).not.toContain('✗')
   })
 
-  it('shows an initial state that is wrong from the start', () => {
+  it('draws a violation in the initial state', () => {
     expect(showTrace(counters, pathOf(counters, { property: 'goals', constants: { goal: 0 } }, []))).toMatchInlineSnapshot(`
       "counters · 0 steps by breadth-first search
         counters=3 goal=0
@@ -322,14 +322,14 @@ describe('the picture of a trace', () => {
     `)
   })
 
-  it('tells a deadlock', () => {
+  it('reports a deadlock', () => {
     const { violations } = check(stuck)
     const text = showTrace(stuck, violations[0]?.trace as TraceDocument)
     expect(text).toContain('\n✗ no action is enabled, but `done` is false\n  noDeadlock is violated\n')
   })
 })
 
-describe('whatever the trace and the width', () => {
+describe('showTrace on arbitrary traces', () => {
   const walks = fc.record({
     seed: fc.integer({ min: 1, max: 1e6 }),
     constants: fc.record({
@@ -346,7 +346,7 @@ describe('whatever the trace and the width', () => {
     return pathOf(election, faulty, walk(election, faulty, seed, 15).steps)
   }
 
-  it('never draws a line that is too wide', () => {
+  it('never exceeds the requested width', () => {
     fc.assert(
       fc.property(walks, fc.integer({ min: 40, max: 140 }), (chosen, width) => {
         for (const line of showTrace(election, trace(chosen), { width }).split('\n'))
@@ -356,7 +356,7 @@ describe('whatever the trace and the width', () => {
     )
   })
 
-  it('can leave out the first and the last state', () => {
+  it('omits the initial and final states if states is false', () => {
     const [violation] = check(election, { bugs: ['votes-twice'] }).violations
     const whole = showTrace(election, violation?.trace as TraceDocument)
     const short = showTrace(election, violation?.trace as TraceDocument, { states: false })
@@ -366,7 +366,7 @@ describe('whatever the trace and the width', () => {
     expect(whole.split('\n')).toEqual(expect.arrayContaining(short.split('\n')))
   })
 
-  it('says the same with and without colour', () => {
+  it('prints the same text with and without colour', () => {
     fc.assert(
       fc.property(walks, (chosen) => {
         const plain = showTrace(election, trace(chosen))
@@ -379,7 +379,7 @@ describe('whatever the trace and the width', () => {
     )
   })
 
-  it('lets no character of the trace drive the terminal', () => {
+  it('escapes terminal control characters in the trace', () => {
     const evil = '\x1b]0;title\x07\x1b[2J\u202egnirts'
     const loud = defineModel({
       name: 'loud',

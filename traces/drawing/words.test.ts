@@ -21,7 +21,7 @@ describe('a step', () => {
           .map(({ text }) => text)
           .join('')
 
-  it('is told in words: who does what, and the kind of a message rather than all that it says', () => {
+  it('is described by its actor, action and message kind', () => {
     expect(steps.map((_, i) => wordsOf(i))).toEqual([
       'server 0 times out',
       'server 1 receives requestVote from 0',
@@ -33,14 +33,14 @@ describe('a step', () => {
     ])
   })
 
-  it('changes fields of its own lane, and variants by name', () => {
+  it('shortens the paths of slots that its lane owns, and shows variants by tag', () => {
     const last = steps.at(-1)
     expect(last && shortChanges(last, slotsOf(last.lane ?? 0))).toEqual([{ path: 'role', before: 'candidate', after: 'leader' }])
     expect(last && shortChanges(last, [])).toEqual([{ path: 'server[2].role', before: 'candidate', after: 'leader' }])
   })
 })
 
-describe('slots belong to the lanes', () => {
+describe('slot ownership', () => {
   const ownersIn = (model: Model): Readonly<Record<string, readonly string[]>> => {
     const instance = program(model)
     const execution = executionOf({ program: instance, states: simulation(instance).initialStates().slice(0, 1), transitions: [] })
@@ -48,7 +48,7 @@ describe('slots belong to the lanes', () => {
     return Object.fromEntries(nodes.map((lane) => [parties.nameOf(lane), slotsOf(lane)]))
   }
 
-  it('of their roles, by name, by first letters, or where only one role has as many', () => {
+  it('is inferred from the role name, its initials or a unique member count', () => {
     expect(ownersIn(twoPhaseCommit)).toMatchObject({ 'resource manager 0': ['rm[0]', 'prepared[0]'], 'transaction manager': ['tm'] })
     expect(ownersIn(transactions)).toMatchObject({ 'transaction 1': ['transaction[1]'] })
     expect(ownersIn(chubby)).toMatchObject({ 'client 1': ['client[1]', 'session[1]', 'request[1]'], master: ['master'] })

@@ -1,4 +1,4 @@
-/** Walks of the model of transactions on real databases; what they do is known from the traces that are replayed there. */
+/** Fuzzes real databases with the `transactions` model. The expected results follow from the replay tests. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { transactions } from '../../models/index.ts'
 import { postgresPrograms, postgresRemedy, startPostgres } from '../replay/postgres/postgres-server.ts'
@@ -17,31 +17,31 @@ const skipped = (name: string): string => {
 }
 
 describe.skipIf(skipped('postgres') !== '')(`walks of transactions on PostgreSQL${skipped('postgres')}`, () => {
-  const workplace = new ServerSandbox('fuzz')
+  const sandbox = new ServerSandbox('fuzz')
   let url = ''
   beforeAll(async () => {
-    const { port } = await startPostgres(workplace, required(postgresPrograms(), postgresRemedy))
+    const { port } = await startPostgres(sandbox, required(postgresPrograms(), postgresRemedy))
     url = `postgres://postgres@127.0.0.1:${port}/postgres`
   })
-  afterAll(() => workplace.close())
+  afterAll(() => sandbox.close())
 
-  it('conform to reading what is committed', { repeats }, async () => {
+  it('conform to the read committed model', { repeats }, async () => {
     const result = await walks('postgres', 'mvcc-read-committed', 'lost-update', { url, level: 'read committed' })
     expect(result).toMatchObject({ verdict: 'conforms', runs: { taken: 12, conforming: 12 }, branches: 0 })
   })
 
-  it('conform to snapshots where the first to update wins, with the errors of the others', { repeats }, async () => {
+  it('conform to first-updater-wins snapshot isolation, including its aborts', { repeats }, async () => {
     const result = await walks('postgres', 'snapshot-first-updater-wins', 'lost-update', { url, level: 'repeatable read' })
     expect(result).toMatchObject({ verdict: 'conforms', runs: { taken: 12, conforming: 12 } })
   })
 
-  it('are prevented where it is stricter than the model, which is no divergence', { repeats }, async () => {
+  it('are prevented, not diverged, if the database is stricter than the model', { repeats }, async () => {
     const result = await walks('postgres', 'snapshot-first-updater-wins', 'write-skew', { url, level: 'serializable' })
     expect(result).toMatchObject({ verdict: 'conforms', prevented: { 'error 40001': result.runs.prevented } })
     expect(result.runs.prevented).toBeGreaterThan(0)
   })
 
-  it('diverge where it reads otherwise than the model', { repeats }, async () => {
+  it('diverge if a read returns a different value than in the model', { repeats }, async () => {
     const result = await walks('postgres', 'mvcc-read-committed', 'fuzzy-read', { url, level: 'repeatable read' })
     expect(result).toMatchObject({ verdict: 'diverged', divergence: { isRepeatable: true } })
     expect(result.divergence?.trace.steps).toHaveLength(5)
@@ -51,13 +51,13 @@ describe.skipIf(skipped('postgres') !== '')(`walks of transactions on PostgreSQL
 describe.skipIf(skipped('mariadb') !== '')(`walks of transactions on MariaDB${skipped('mariadb')}`, () => {
   const snapshots = (level: string): Promise<FuzzResult> => walks('mariadb', 'snapshot-first-updater-wins', 'lost-update', { level })
 
-  it('diverge from snapshots where repeatable read writes over what is newer', { repeats }, async () => {
+  it('diverge from snapshot isolation without innodb_snapshot_isolation', { repeats }, async () => {
     const result = await snapshots('repeatable read without innodb_snapshot_isolation')
     expect(result).toMatchObject({ verdict: 'diverged', divergence: { isRepeatable: true } })
     expect(result.divergence?.trace.message).toMatch(/T\d: write x := \d: ok; the model allows error$/)
   })
 
-  it('conform to snapshots where it detects that', { repeats }, async () => {
+  it('conform to snapshot isolation with innodb_snapshot_isolation', { repeats }, async () => {
     const result = await snapshots('repeatable read with innodb_snapshot_isolation')
     expect(result).toMatchObject({ verdict: 'conforms', runs: { taken: 12, conforming: 12 } })
   })

@@ -17,8 +17,8 @@ const untimed = ({ seconds: _, divergence, ...rest }: FuzzResult): object => ({
   divergence: divergence && { ...divergence, trace: { ...divergence.trace, real: { ...divergence.trace.real, seconds: 0 } } },
 })
 
-describe('fuzzing', () => {
-  it('finds nothing wrong with an implementation that does what the model does', async () => {
+describe('fuzz', () => {
+  it('reports that a correct implementation conforms', async () => {
     const result = await fuzz(leases, lease(), { runs: 100 })
     expect(result).toMatchObject({
       verdict: 'conforms',
@@ -31,7 +31,7 @@ describe('fuzzing', () => {
     expect(Object.keys(result.actions)).toEqual(['acquire', 'release', 'tick'])
   })
 
-  it.each(mistakes)('finds the shortest walk on which %s diverges, as trying all walks does', async (mistake) => {
+  it.each(mistakes)('shrinks the divergence of %s to the length found by exhaustive search', async (mistake) => {
     const shortest = await shortestDivergence(lease(mistake), sim)
     for (const seed of [1, 100, 200, 300, 400]) {
       const { divergence } = await fuzz(leases, lease(mistake), { seed, runs: 100 })
@@ -41,7 +41,7 @@ describe('fuzzing', () => {
     }
   })
 
-  it.each(mistakes)('keeps the divergence of %s while it gets smaller, and leaves no step that can be left out', async (mistake) => {
+  it.each(mistakes)('returns a replayable trace for %s that cannot be shrunk further', async (mistake) => {
     const target = lease(mistake)
     const { divergence } = await fuzz(leases, target, { runs: 100 })
     const trace = divergence?.trace
@@ -53,7 +53,7 @@ describe('fuzzing', () => {
     for (const candidate of shorter(sim, replayed, true)) expect(await walked.walk(candidate)).toMatchObject({ verdict: 'conforms' })
   })
 
-  it('does the same with the same seed, and finds a divergence again by its seed alone', async () => {
+  it('is deterministic for a seed, and reproduces a divergence from its seed', async () => {
     const options = { seed: 7, runs: 50 }
     const [one, other] = [
       await fuzz(leases, lease('third-time-unlucky'), options),
@@ -68,7 +68,7 @@ describe('fuzzing', () => {
   })
 })
 
-/** The length of the shortest walk that diverges, by trying all of them. */
+/** Returns the length of the shortest diverging walk, found by exhaustive search. */
 async function shortestDivergence(target: Target, model: Simulation): Promise<number> {
   const walked = new WalkedTarget(target, {}, model)
   let paths: readonly StatePath[] = initialPaths(model)

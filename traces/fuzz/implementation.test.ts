@@ -23,7 +23,7 @@ import { type ImplementationSpec, implementation } from './implementation.ts'
 import { Lease, lease, leases } from './testing/leases.ts'
 import { walkOn } from './walked-target.ts'
 
-/** Puts numbers in, and takes any of them out: which one is for the implementation to say. */
+/** A pool of numbers in which `take` may remove any element. */
 const pool: Model = defineModel({
   name: 'pool',
   about: 'Numbers are put in, and taken out in any order',
@@ -67,30 +67,30 @@ const pooling = (take: (pool: Pool) => unknown): ImplementationSpec<Pool, unknow
   },
 })
 
-describe('an implementation that chooses among what the model allows', () => {
+describe('a nondeterministic model', () => {
   it.each([
-    ['what came first', () => 0],
-    ['what came last', (inside: readonly number[]) => inside.length - 1],
-  ])('conforms where it takes %s, and is followed on its own branch', async (_, pick) => {
+    ['the oldest element', () => 0],
+    ['the newest element', (inside: readonly number[]) => inside.length - 1],
+  ])('accepts an implementation that takes %s, by following its branch', async (_, pick) => {
     const result = await fuzz(pool, implementation(pooling((one) => one.take(pick))), { runs: 50 })
     expect(result).toMatchObject({ verdict: 'conforms', runs: { taken: 50, conforming: 50 } })
     expect(result.branches).toBeGreaterThan(10)
     expect(result.actions['none']).toBeGreaterThan(0)
   })
 
-  it('diverges where it takes what is not there', async () => {
+  it('reports a divergence if the implementation takes an element that is not there', async () => {
     const result = await fuzz(pool, implementation(pooling((one) => (one.inside.length === 2 ? 7 : one.take(() => 0)))))
     expect(result.divergence?.trace.steps.map(({ action }) => action)).toEqual(['put', 'put', 'take'])
     expect(result.divergence?.trace.message).toMatch(/^a pool: take\(\d\): 7; the model allows \d$/)
   })
 
-  it('diverges where it takes the same twice: what it has chosen stays chosen', async () => {
+  it('reports a divergence if the implementation takes the same element twice', async () => {
     const result = await fuzz(pool, implementation(pooling((one) => (one.inside.length < 2 ? one.take(() => 0) : Math.max(...one.inside)))))
     expect(result.divergence?.trace.steps.map(({ action }) => action)).toEqual(['put', 'put', 'take', 'take'])
   })
 })
 
-/** A token goes round, and only who has it may enter; with the bug, one passes it on while inside. */
+/** A token ring in which only the holder may enter. With the bug, the holder passes the token on while inside. */
 const ring: Model = defineModel({
   name: 'ring',
   about: 'One at a time',
@@ -137,7 +137,7 @@ class Ring {
   }
 }
 
-describe('a counterexample', () => {
+describe('replay on an implementation', () => {
   const replayed = (property: string): Replay => {
     const [violation] = check(ring, { bugs: ['passes'], properties: [property] }).violations
     return replay(ring, violation?.trace as Trace)
@@ -152,17 +152,17 @@ describe('a counterexample', () => {
     return [verdict, reason]
   }
 
-  it('is reproduced by an implementation that makes the mistake, and prevented by one that does not', async () => {
+  it('reproduces a counterexample if the implementation has the bug, and is prevented otherwise', async () => {
     expect(await taken(true, ({ inside }) => inside)).toEqual(['reproduced', 'alone: does not hold: one at a time'])
     expect(await taken(false, ({ inside }) => inside)).toEqual(['prevented', 'enter(1): shows [true, false]'])
   })
 
-  it('is not what a witness is, which an implementation conforms to', async () => {
+  it('reports that the implementation conforms to a witness', async () => {
     const { trace } = check(ring, { witness: 'gone' }).properties['gone'] ?? {}
     expect(await taken(false, ({ token }) => token, replay(ring, trace as Trace))).toEqual(['conforms', 'every step matched the model'])
   })
 
-  it('says nothing where what is seen is the same without the mistake, where nothing is, and where it goes on for ever', async () => {
+  it('is inconclusive if the bug is not observable, nothing is observed or the trace is a lasso', async () => {
     const matched = 'every step matched the model, but'
     expect(await taken(true, ({ inside }) => inside[0])).toEqual([
       'inconclusive',
@@ -178,7 +178,7 @@ describe('a counterexample', () => {
   })
 })
 
-it('a saved walk conforms on another branch as well', async () => {
+it('a saved walk conforms if the implementation takes another allowed branch', async () => {
   const lifo = implementation(pooling((one) => one.take((inside) => inside.length - 1)))
   const sim = simulation(program(pool))
   const steps = ['put', 'put', 'take'].map((action) => ({ action, args: action === 'take' ? [0] : [] }))
@@ -193,7 +193,7 @@ it('a saved walk conforms on another branch as well', async () => {
   expect(await walkOn(lifo, ready, walk)).toMatchObject({ verdict: 'conforms', steps: { length: 3 } })
 })
 
-/** The lease, but for some of it. */
+/** Returns the lease implementation with parts of its specification overridden. */
 const leaseWith = (spec: Partial<ImplementationSpec<Lease, unknown>>) => {
   const acquire = (one: Lease, client: number): unknown => one.acquire(client)
   return implementation<Lease, unknown>({
@@ -211,25 +211,25 @@ class Busy extends Error {
   readonly code = 'BUSY'
 }
 
-describe('what is no divergence', () => {
+describe('errors from an implementation', () => {
   const acquire = (one: Lease, client: number): boolean => {
     if (one.holder !== null) throw new Busy('try again')
     return one.acquire(client)
   }
   const actions = { acquire, release: (one: Lease) => one.release(), tick: (one: Lease) => one.tick() }
 
-  it('is that it refuses more than the model: such walks are prevented, and counted', async () => {
+  it('count as prevented walks if isRefusal accepts them', async () => {
     const refusing = { actions, isRefusal: (error: unknown) => error instanceof Busy }
     const result = await fuzz(leases, leaseWith({ ...refusing, see: holders }), { runs: 20 })
     expect(result).toMatchObject({ verdict: 'conforms', runs: { taken: 20, prevented: 20 }, prevented: { 'error BUSY': 20 } })
-    // Whoever shows nothing may do anything.
+    // Without `see`, there is nothing to compare.
     expect(await fuzz(leases, leaseWith(refusing), { runs: 20 })).toMatchObject({
       verdict: 'inconclusive',
       reason: expect.stringMatching(/^no step has failed, but nothing else was compared; add see/),
     })
   })
 
-  it('says nothing where it refuses everything', async () => {
+  it('make the result inconclusive if every step is refused', async () => {
     const refuse = (): never => {
       throw new Busy('closed')
     }
@@ -241,7 +241,7 @@ describe('what is no divergence', () => {
     })
   })
 
-  it('is not that it fails otherwise', async () => {
+  it('are divergences without isRefusal', async () => {
     const result = await fuzz(leases, leaseWith({ actions }), { runs: 20 })
     expect(result).toMatchObject({
       verdict: 'diverged',
@@ -250,7 +250,7 @@ describe('what is no divergence', () => {
     expect(result.divergence?.trace.steps).toHaveLength(2)
   })
 
-  it('is inconclusive where it cannot be started, or shows what is no data', async () => {
+  it('make the result inconclusive if start throws, and reject if see returns non-JSON data', async () => {
     const broken = leaseWith({
       start: () => {
         throw new Error('no room')
@@ -263,7 +263,7 @@ describe('what is no divergence', () => {
 })
 
 describe('walks', () => {
-  it('start a new one each, and stop it whatever happens', async () => {
+  it('start a new system each time, and always stop it', async () => {
     let [started, stopped] = [0, 0]
     const start = (): Lease => {
       started += 1
@@ -274,14 +274,14 @@ describe('walks', () => {
     expect([started > 2, stopped]).toEqual([true, started])
   })
 
-  it('end when they are told to, and what they have found until then is told', async () => {
+  it('stop when the signal is aborted, and report partial results', async () => {
     const controller = new AbortController()
     const onWalk = ({ walks }: { walks: number }): void => (walks === 5 ? controller.abort() : undefined)
     const result = await fuzz(leases, lease(), { runs: 20, signal: controller.signal, onWalk })
     expect(result).toMatchObject({ verdict: 'inconclusive', interrupted: true, reason: 'it was interrupted', runs: { taken: 5 } })
   })
 
-  it('that cannot be taken to their ends are not compared any further, and that is told', async () => {
+  it('count as not comparable if they reach an action that the implementation lacks', async () => {
     const { release: _, ...some } = {
       acquire: (one: Lease, client: number) => one.acquire(client),
       release: null,
@@ -298,30 +298,30 @@ describe('walks', () => {
   })
 })
 
-describe('what does not fit together is refused', () => {
+describe('an invalid implementation', () => {
   it.each<readonly [string, ImplementationSpec<Lease, unknown>['actions'], string]>([
     [
-      'an action that is of none',
+      'an outcome of an unknown action',
       { acquire: { of: 'take' } },
       'a lease: of acquire: action take has no function; name an action that has one',
     ],
     [
-      'a misspelt one',
+      'a misspelt option',
       { acquire: { do: (one: Lease) => one.release(), retuns: () => 1 } as never },
       'a lease: action acquire: unknown option "retuns"; did you mean "returns"?',
     ],
-    ['one that is undefined', { acquire: { do: undefined } as never }, 'a lease: action acquire: do is no function'],
-    ['one that says nothing', { acquire: {} as never }, 'a lease: action acquire has neither do nor of; add one of them'],
+    ['an undefined function', { acquire: { do: undefined } as never }, 'a lease: action acquire: do is no function'],
+    ['an action with neither do nor of', { acquire: {} as never }, 'a lease: action acquire has neither do nor of; add one of them'],
     [
-      'one that alone says what is returned',
+      'returns on only one outcome of a call',
       { acquire: (one) => one.release(), release: { of: 'acquire', returns: () => 1 } },
       'a lease: only one of the actions acquire and release has returns; add it to both, or to neither',
     ],
-  ])('%s', (_, actions, message) => {
+  ])('is rejected for %s', (_, actions, message) => {
     expect(() => leaseWith({ actions })).toThrow(message)
   })
 
-  it('and so are other models', async () => {
+  it('is rejected by fuzz if it is for another model', async () => {
     await expect(fuzz(pool, lease())).rejects.toThrow('none supports the models leases, not pool')
   })
 })

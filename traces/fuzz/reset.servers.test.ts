@@ -1,4 +1,4 @@
-/** Whether anything of a run is left in the next one: walks in any order come to the same as each on a target that is opened for it. */
+/** Checks that resetting a target leaks no state: each walk gives the same result in any order as on a freshly opened target. */
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { OperationResult } from '../replay/adapter.ts'
@@ -6,9 +6,9 @@ import type { TakenWalk } from './take-walk.ts'
 import { changed, walksOn, walksOnAll, withAdapter } from './testing/walks.ts'
 import { WalkedTarget } from './walked-target.ts'
 
-describe.concurrent('going back to the initial state', () => {
+describe.concurrent('resetting a target', () => {
   for (const { title, target, missing, sim, paths } of walksOnAll) {
-    it.skipIf(missing !== null)(`is as good as opening anew: ${title}`, async () => {
+    it.skipIf(missing !== null)(`gives the same results as reopening it: ${title}`, async () => {
       let openings = 0
       const counting = withAdapter(target, (adapter) => {
         openings += 1
@@ -17,12 +17,12 @@ describe.concurrent('going back to the initial state', () => {
       const again = new WalkedTarget(counting, {}, sim)
       const alone: object[] = []
       for (const [i, path] of paths.entries()) {
-        // The one that takes them all has just been opened for the first.
+        // The shared runner is still fresh for the first path.
         const anew = i === 0 ? again : new WalkedTarget(target, {}, sim)
         alone.push(told(await answered(() => anew.walk(path))))
         if (anew !== again) await anew.close()
       }
-      // Servers take their time: each of two walks once after itself, and once after the other one.
+      // Servers are slow, so use a fixed order in which each of two walks follows both itself and the other.
       const inTurn = [0, 1, 1, 0].filter((number) => number < paths.length)
       const order = target.isInProcess ? fc.array(fc.nat(paths.length - 1), { minLength: 2, maxLength: 4 }) : fc.constant(inTurn)
       await fc.assert(
@@ -36,7 +36,7 @@ describe.concurrent('going back to the initial state', () => {
     })
   }
 
-  it('is not asked of adapters that cannot: these are opened anew', async () => {
+  it('falls back to reopening if reset is missing or returns false', async () => {
     const walks = walksOn('yjs')
     for (const reset of [undefined, async () => false]) {
       let openings = 0
@@ -51,7 +51,7 @@ describe.concurrent('going back to the initial state', () => {
     }
   })
 
-  it('is found out where it leaves something of the run before', async () => {
+  it('causes divergences if the reset leaves state behind', async () => {
     const walks = walksOn('yjs')
     const forgetful = withAdapter(walks.target, (adapter) => changed(adapter, { reset: async () => true }))
     const walked = new WalkedTarget(forgetful, {}, walks.sim)
@@ -61,14 +61,14 @@ describe.concurrent('going back to the initial state', () => {
   })
 })
 
-/** A server may give a request up where the machine is busy; the walk is then taken again. */
+/** Retries a walk up to five times if a request timed out, which can happen on a busy machine. */
 async function answered(take: () => Promise<TakenWalk>): Promise<TakenWalk> {
   let walk = await take()
   for (let again = 0; again < 5 && walk.reason.endsWith('no answer'); again++) walk = await take()
   return walk
 }
 
-/** Without what differs from server to server: numbers of processes and revisions, in words. */
+/** Strips the details that vary between servers, such as process IDs and revisions in messages. */
 function told({ verdict, steps }: TakenWalk): object {
   const plain = (outcome: OperationResult): object =>
     outcome.kind === 'ok' ? outcome : { kind: outcome.kind, code: outcome.kind === 'error' ? outcome.code : null }

@@ -92,40 +92,40 @@ export type Opened = Omit<OpenTarget, 'close'>
 /** The resources that `openInSandbox` provides for building an adapter. */
 export interface TargetResources {
   /** Returns the sandbox for private servers, creating it on first use. */
-  readonly workplace: () => ServerSandbox
+  readonly sandbox: () => ServerSandbox
   /** A unique name for objects created on a server. */
   readonly name: string
   /** Registers a resource to close after the servers have stopped, and returns it. */
-  readonly closingToo: <T extends { close(): Promise<void> }>(what: T) => T
+  readonly closeLater: <T extends { close(): Promise<void> }>(what: T) => T
 }
 
 /**
  * Opens a target that may start private servers. Its sandbox and registered resources are closed when the target is closed, or if `make`
  * throws.
  */
-export async function openInWorkplace(
+export async function openInSandbox(
   name: string,
   { keep = false }: TargetOptions,
   make: (making: TargetResources) => Promise<Opened>,
 ): Promise<OpenTarget> {
-  const workplaces: ServerSandbox[] = []
-  const workplace = (): ServerSandbox => {
-    const [first = new ServerSandbox(name)] = workplaces
-    workplaces[0] = first
+  const sandboxes: ServerSandbox[] = []
+  const sandbox = (): ServerSandbox => {
+    const [first = new ServerSandbox(name)] = sandboxes
+    sandboxes[0] = first
     return first
   }
   const others: { close(): Promise<void> }[] = []
-  const closingToo = <T extends { close(): Promise<void> }>(what: T): T => {
+  const closeLater = <T extends { close(): Promise<void> }>(what: T): T => {
     others.push(what)
     return what
   }
   const close = async (): Promise<void> => {
-    for (const one of workplaces) await one.close({ keep })
+    for (const one of sandboxes) await one.close({ keep })
     for (const one of others) await one.close()
   }
   try {
-    const { adapter, where, warnings = [] } = await make({ workplace, name: `counterpoint_${randomBytes(6).toString('hex')}`, closingToo })
-    return { adapter, where: [where, ...workplaces.map(({ folder }) => folder)].join(' in '), warnings, close }
+    const { adapter, where, warnings = [] } = await make({ sandbox, name: `counterpoint_${randomBytes(6).toString('hex')}`, closeLater })
+    return { adapter, where: [where, ...sandboxes.map(({ folder }) => folder)].join(' in '), warnings, close }
   } catch (error) {
     await close()
     throw error

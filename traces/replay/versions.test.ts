@@ -9,7 +9,7 @@ it.each<[SystemName, string, string]>([
   ['MariaDB', '10.1.48', 'MariaDB 10.1.48 (untried version)'],
   ['MariaDB', '10.11.19', 'MariaDB 10.11.19'],
   ['Redis', '', 'Redis'],
-])('the heading of a replay says whether the version has been tried: %s %s', (system, version, heading) => {
+])('marks only untried versions in the heading: %s %s', (system, version, heading) => {
   expect(withVersion(system, version)).toBe(heading)
 })
 

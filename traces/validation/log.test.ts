@@ -7,7 +7,7 @@ import { validate } from './validate.ts'
 
 const event = '{"action":"timeout","args":[0]}'
 
-/** The error of a run, which must be one line. */
+/** Returns the message of the error thrown by `run`, and asserts that it is a single line. */
 function refusal(run: () => unknown, code = 'bad-log'): string {
   try {
     run()
@@ -21,13 +21,13 @@ function refusal(run: () => unknown, code = 'bad-log'): string {
 
 const refused = (...lines: readonly string[]): string => refusal(() => readLog(lines.join('\n'), 'log.jsonl'))
 
-describe('a log', () => {
-  it('is no list of events', () => {
+describe('readLog', () => {
+  it('rejects a JSON array of events', () => {
     for (const text of ['[\n  {"action":"timeout"}\n]', '[{"action":"timeout"},\n{"action":"timeout"}]'])
       expect(refused(text)).toMatch(/^log\.jsonl:1: found the beginning of a list; write one event a line/)
   })
 
-  it('is read line by line, with what is known of each event', () => {
+  it('parses the header and one event per line, skipping comments and blank lines', () => {
     const text = [
       '{"model":"raft","constants":{"servers":3},"hidden":["drop"],"maxHidden":2}',
       '',
@@ -64,12 +64,12 @@ describe('a log', () => {
     [[event, '{"model":"raft"}'], /^log\.jsonl:2: a header can only be the first line/],
     [['{"model":"raft"}', '{"model":"raft"}'], /^log\.jsonl:2: a header can only be the first line/],
     [['{"model":"raft"}', '# nothing'], /^log\.jsonl: no events; write one per line/],
-  ])('is refused where it is wrong: %j', (lines, message) => {
+  ])('rejects an invalid log: %j', (lines, message) => {
     expect(refused(...lines)).toMatch(message)
   })
 })
 
-describe('an event that the model cannot have', () => {
+describe('validate with invalid input', () => {
   const against = (line: string): string =>
     refusal(() => validate(election, readLog(`${event}\n${line}`, 'log.jsonl').events, { where: 'log.jsonl' }))
 
@@ -96,11 +96,11 @@ describe('an event that the model cannot have', () => {
     ],
     ['{"state":{"server":[{}]}}', 'state: server has 3 members; list the values of all, or some as {"0": ...}'],
     ['{"state":{"server":{"3":{}}}}', 'state: unknown slot "server[3]"; expected server[0] to server[2]'],
-  ])('is refused with its line: %s', (line, message) => {
+  ])('reports the line of an event that does not fit the model: %s', (line, message) => {
     expect(against(line)).toBe(`log.jsonl:2: ${message}`)
   })
 
-  it('is refused by its number where there is no file', () => {
+  it('reports the event number if there is no line number', () => {
     expect(refusal(() => validate(election, [{ action: 'timeout' }, { action: 'crash' }]))).toBe(
       'log: event 2: model election: unknown action "crash"; expected one of timeout, receive',
     )
@@ -113,7 +113,7 @@ describe('an event that the model cannot have', () => {
     expect(refusal(() => validate(election, [{}]))).toMatch(/^log: event 1: empty event/)
   })
 
-  it('is refused where what is hidden or allowed is wrong', () => {
+  it('rejects an unknown hidden action, an invalid maxHidden and an unknown constant', () => {
     expect(refusal(() => validate(election, [{ action: 'timeout' }], { hidden: ['recieve'] }), 'unknown-action')).toBe(
       'log: hidden: model election: unknown action "recieve"; did you mean "receive"?',
     )
@@ -121,7 +121,7 @@ describe('an event that the model cannot have', () => {
     expect(refusal(() => validate(election, [{ action: 'timeout' }], { constants: { node: 3 } }), 'unknown-constant')).toMatch(/node/)
   })
 
-  it('is refused where the action has no instances with these constants', () => {
+  it('rejects an action that has no instances with the given constants', () => {
     expect(refusal(() => validate(raft, [{ action: 'retry', args: [[0, 1]] }]))).toBe(
       'log: event 1: action retry cannot occur with these constants; change them',
     )

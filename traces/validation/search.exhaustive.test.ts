@@ -1,4 +1,4 @@
-/** The search against validation by its definition, on random models and logs. */
+/** Compares the search with the reference implementation on random models and logs. */
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type Json, type Model, program, simulation } from '../../checker/index.ts'
@@ -9,18 +9,18 @@ import type { LogEvent } from './log.ts'
 import { byDefinition, isSeen, isStep, type Seen } from './testing/by-definition.ts'
 import { type ValidateOptions, type Validation, validate } from './validate.ts'
 
-/** Decides everything that a test leaves to chance, in order; shrinks to zeros. */
+/** The source of all random choices in a test case. It shrinks towards zeros. */
 const choices = fc.array(fc.nat(1_000), { minLength: 60, maxLength: 60 })
 const hiddenSets = fc.subarray([...actionNames])
 const numRuns = 300
 
-/** Takes one of so many, each time it is asked. */
+/** Returns a function that uses the next number to choose an index below `count`. */
 function chooser(numbers: readonly number[]): (count: number) => number {
   let at = 0
   return (count) => (numbers[at++ % numbers.length] as number) % count
 }
 
-/** The log of a random walk, from which steps of hidden actions are missing at random. */
+/** Returns the log of a random walk, randomly omitting steps of hidden actions. */
 function logOfWalk(model: Model, choose: (count: number) => number, hidden: readonly string[]): Seen[] {
   const sim = simulation(program(model))
   const initial = sim.initialStates()
@@ -43,7 +43,7 @@ function logOfWalk(model: Model, choose: (count: number) => number, hidden: read
   return events
 }
 
-/** The log with one thing changed. */
+/** Returns the log with one event removed, duplicated or altered. */
 function mutated(events: readonly Seen[], rules: readonly number[], choose: (count: number) => number): Seen[] {
   const at = choose(events.length)
   const event = events[at] as Seen
@@ -62,7 +62,7 @@ function mutated(events: readonly Seen[], rules: readonly number[], choose: (cou
   }
 }
 
-/** An event in one of the forms in which it can be written. */
+/** Encodes an event in a randomly chosen equivalent form. */
 function written({ step, state }: Seen, choose: (count: number) => number): LogEvent {
   const seen = (): Record<string, Json> =>
     choose(2) === 0
@@ -72,7 +72,7 @@ function written({ step, state }: Seen, choose: (count: number) => number): LogE
   return { ...(step !== null && { action: step.action, ...forms[choose(forms.length)] }), ...(state.length > 0 && { state: seen() }) }
 }
 
-/** The path that is claimed is one of the model, and each of its steps is what it is said to be. */
+/** Asserts that the returned trace is a path of the model and that each step matches its event or is hidden. */
 function requireExplanation(
   model: Model,
   events: readonly Seen[],
@@ -92,14 +92,14 @@ function requireExplanation(
       told.add(event)
     }
     run = event === null ? run + 1 : 0
-    // An observation, which is no step of the path, comes between two hidden steps of it unseen.
+    // State-only events reset the count of hidden steps but do not appear in the path, so skip logs that have them.
     if (events.every(({ step }) => step !== null)) expect(run).toBeLessThanOrEqual(options.maxHidden ?? Number.POSITIVE_INFINITY)
   }
   expect([...told]).toEqual([...events.keys()].filter((event) => event < explained && events[event]?.step !== null))
 }
 
-describe('the search for an explanation', () => {
-  it('explains the log of every run, whatever is missing of it that may be', () => {
+describe('the validation search', () => {
+  it('explains the log of every walk, with any hidden steps omitted', () => {
     fc.assert(
       fc.property(randomActions, choices, hiddenSets, (model, numbers, hidden) => {
         const choose = chooser(numbers)
@@ -117,7 +117,7 @@ describe('the search for an explanation', () => {
     )
   })
 
-  it('agrees with the definition on logs that are wrong in one place or two, and on what is allowed where they stop', () => {
+  it('agrees with the reference implementation on the verdict and allowed steps for mutated logs', () => {
     const verdicts: Record<string, number> = {}
     fc.assert(
       fc.property(randomActions, choices, hiddenSets, (model, numbers, hidden) => {
@@ -145,7 +145,7 @@ describe('the search for an explanation', () => {
     expect(verdicts).toMatchObject({ explained: expect.any(Number), impossible: expect.any(Number) })
   })
 
-  it('never says impossible because of a limit on hidden steps', () => {
+  it('never reports impossible because of maxHidden', () => {
     const verdicts = new Set<string>()
     fc.assert(
       fc.property(randomActions, choices, hiddenSets, fc.nat(3), (model, numbers, hidden, maxHidden) => {
@@ -172,7 +172,7 @@ describe('the search for an explanation', () => {
     expect([...verdicts].sort()).toEqual(['explained', 'impossible', 'inconclusive'])
   })
 
-  it('never says impossible because of a limit on states', () => {
+  it('never reports impossible because of maxStates', () => {
     const verdicts = new Set<string>()
     fc.assert(
       fc.property(randomActions, choices, hiddenSets, fc.integer({ min: 1, max: 30 }), (model, numbers, hidden, maxStates) => {

@@ -23,7 +23,7 @@ const untimed = (text: string): string => text.replace(/\d+\.\d+ s/, '? s')
 const shown = (validation: Validation): string => untimed(showValidation(validation, { where: 'log.jsonl', width: 100 }))
 
 describe('a log that the model explains', () => {
-  it('comes with a path that is a trace like any other', () => {
+  it('yields a trace that can be saved and drawn', () => {
     const found = validate(election, elected)
     expect(found).toMatchObject({ verdict: 'explained', explained: 3, stepEvents: [0, 1, 2], failure: null })
     const trace = readTrace(writeTrace(found.trace), 'x')
@@ -34,7 +34,7 @@ describe('a log that the model explains', () => {
     expect(picture).toContain('after step 3: explains all 3 events of the log')
   })
 
-  it('may leave out what is declared as hidden, and only that', () => {
+  it('may omit only the actions declared as hidden', () => {
     const [first, , last] = elected as [LogEvent, LogEvent, LogEvent]
     expect(validate(election, [first, last]).verdict).toBe('impossible')
     const found = validate(election, [first, last], { hidden: ['receive'] })
@@ -51,7 +51,7 @@ describe('a log that the model explains', () => {
     expect(validate(election, [{ state: { 'server[0].role': 'leader' } }], { hidden: ['*'] }).stepEvents).toEqual([null, null, null])
   })
 
-  it('may say what sets hold, however the engine keeps them', () => {
+  it('may state the contents of a set declared with setAmong', () => {
     const asking = defineModel({
       name: 'asking',
       about: '',
@@ -65,7 +65,7 @@ describe('a log that the model explains', () => {
     expect(said().verdict).toBe('impossible')
   })
 
-  it('may say what sets and bags hold in any order, and in part', () => {
+  it('may list the elements of sets and bags in any order, as partial objects', () => {
     const collecting = defineModel({
       name: 'collecting',
       about: '',
@@ -95,7 +95,7 @@ describe('a log that the model explains', () => {
     expect([said({ some: [{ odd: 0 }, { n: 2 }, { n: 2 }] }), said({ all: partly.slice(1) })]).toEqual(['impossible', 'impossible'])
   })
 
-  it('may say what effects chose, or leave it out', () => {
+  it('may include or omit the values chosen by effects', () => {
     const drawing = defineModel({
       name: 'drawing',
       about: '',
@@ -122,14 +122,14 @@ describe('a log that the model explains', () => {
     expect(() => validate(drawing, [draw(1, 1, 1)])).toThrow('log: event 1: action draw takes 2 at most, not 3')
   })
 
-  it('may be one of states only, but not of nothing', () => {
+  it('may contain only state observations, but not be empty or have unknown fields', () => {
     expect(validate(election, [{ state: { 'server[2].term': 0 } }]).verdict).toBe('explained')
     expect(() => validate(election, [])).toThrow('log: no events')
     const misspelt = { action: 'timeout', args: [0], stat: { 'server[0].term': 55 } }
     expect(() => validate(election, [misspelt])).toThrow('log: event 1: unknown field "stat"; did you mean "state"?')
   })
 
-  it('is not bound by the boundary of the model, but by its constants', () => {
+  it('may leave the boundary of the model, but must respect its constants', () => {
     const timeouts: LogEvent[] = [0, 1, 2].map((i) => ({ action: 'timeout', args: [i] }))
     const found = validate(raft, timeouts)
     expect(found.verdict).toBe('explained')
@@ -139,7 +139,7 @@ describe('a log that the model explains', () => {
     expect(validate(raft, again, { constants: { maxTerm: 3 } }).verdict).toBe('explained')
   })
 
-  it('may have a leader of Raft that steps down by itself, if the constants say that it does', () => {
+  it('may show a Raft leader stepping down only if stepsDown is set', () => {
     const log = ['candidate', 'leader', 'follower'].map((role) => ({ state: { 'server[0]': { role: { is: role }, currentTerm: 1 } } }))
     const verdicts = [0, 1].map((stepsDown) => {
       const constants = { servers: 3, maxTerm: 1, maxLog: 0, crashes: 0, stepsDown }
@@ -148,7 +148,7 @@ describe('a log that the model explains', () => {
     expect(verdicts).toEqual(['impossible', 'explained'])
   })
 
-  it('of ten thousand events takes seconds, also where half of them are missing', () => {
+  it('may have 10,000 events, with or without hidden steps', () => {
     const { steps } = walk(tokenRing, { property: 'mutualExclusion' }, 1, 10_000)
     const events = steps.map(([action, ...args]): LogEvent => ({ action, args }))
     expect(validate(tokenRing, events)).toMatchObject({ verdict: 'explained', explained: 10_000, pairs: 10_001 })
@@ -163,7 +163,7 @@ describe('a log that the model explains', () => {
 })
 
 describe('a log that the model does not explain', () => {
-  it('shows what the model allows where it stops, when nothing like it is enabled', () => {
+  it('lists the enabled steps if the logged action is disabled', () => {
     expect(shown(validate(election, [...elected.slice(0, 2), { action: 'timeout', args: [1], line: 3 }]))).toMatchInlineSnapshot(`
       "✗ impossible: log.jsonl:3 timeout(1)
         election · nodes=3 order=unordered drops=0 duplicates=0 partitions=0 padding=0 · 3 pairs of event
@@ -184,7 +184,7 @@ describe('a log that the model does not explain', () => {
     `)
   })
 
-  it('shows which argument is not as in the model', () => {
+  it('reports the argument that differs from the model', () => {
     const found = validate(election, [
       elected[0] as LogEvent,
       { action: 'receive', args: [1, { message: { kind: 'ask', trm: 2 } }], line: 2 },
@@ -211,7 +211,7 @@ describe('a log that the model does not explain', () => {
     `)
   })
 
-  it('shows which value the model has after a step that is as logged', () => {
+  it('reports the state value that differs after a matching step', () => {
     const found = validate(election, [elected[0] as LogEvent, { action: 'receive', args: [1], state: { 'server[1].votedFor': 2 } }])
     expect(found.failure?.differences).toEqual([
       { step: expect.objectContaining({ action: 'receive', process: 1 }), of: 'state', path: 'server[1].votedFor', logged: 2, model: 0 },
@@ -238,12 +238,12 @@ describe('a log that the model does not explain', () => {
     `)
   })
 
-  it('shows which value the model has where the log tells of the state only', () => {
+  it('reports the state value that differs for a state-only event', () => {
     const found = validate(election, [elected[0] as LogEvent, { state: { 'server[0]': { role: 'leader' } } }])
     expect(found.failure?.differences).toEqual([{ step: null, of: 'state', path: 'server[0].role', logged: 'leader', model: 'candidate' }])
   })
 
-  it('is shown by its longest prefix that is explained, whichever way that goes', () => {
+  it('yields a trace for its longest explained prefix', () => {
     const found = validate(election, [...elected, { action: 'receive', args: [2, { from: 1 }] }])
     expect(found).toMatchObject({ verdict: 'impossible', explained: 3, events: 4 })
     expect(found.trace.steps).toHaveLength(3)
@@ -251,7 +251,7 @@ describe('a log that the model does not explain', () => {
   })
 })
 
-/** A model whose unlogged steps go on forever. */
+/** A model with an unbounded number of hidden steps. */
 const endless: Model = defineModel({
   name: 'endless',
   about: 'A clock that nobody logs',
@@ -268,14 +268,14 @@ const endless: Model = defineModel({
   properties: (on) => ({ rises: on.always('time rises', (s) => s.tick[0] >= 0) }),
 })
 
-describe('a search that does not see everything', () => {
+describe('a search with limits', () => {
   const inconclusive = (options: ValidateOptions): unknown => {
     const found = validate(endless, [{ action: 'never' }], { hidden: ['tick'], ...options })
     expect(shown(found)).toMatch(/^\? inconclusive: log\.jsonl, event 1 never\n/)
     return [found.verdict, found.limit]
   }
 
-  it('is inconclusive, by each limit', () => {
+  it('is inconclusive when any limit is reached', () => {
     expect(inconclusive({ maxStates: 500 })).toEqual(['inconclusive', 'states'])
     expect(inconclusive({ maxHidden: 100 })).toEqual(['inconclusive', 'hidden'])
     expect(inconclusive({ timeMs: 100 })).toEqual(['inconclusive', 'time'])
@@ -283,7 +283,7 @@ describe('a search that does not see everything', () => {
     expect(inconclusive({ signal: AbortSignal.abort() })).toEqual(['inconclusive', 'interrupted'])
   })
 
-  it('explains what can be explained within the limits', () => {
+  it('succeeds if an explanation exists within the limits', () => {
     expect(validate(endless, [{ action: 'reach' }], { hidden: ['tick'], maxHidden: 51 }).verdict).toBe('explained')
     expect(validate(endless, [{ action: 'reach' }], { hidden: ['tick'], maxHidden: 50 })).toMatchObject({
       verdict: 'inconclusive',
@@ -293,7 +293,7 @@ describe('a search that does not see everything', () => {
     expect(validate(endless, [{ action: 'never' }], {}).verdict).toBe('impossible')
   })
 
-  it('tells how far it has come', () => {
+  it('yields progress reports', () => {
     const run = validating(endless, [{ action: 'never' }], { hidden: ['tick'], timeMs: 300 })
     const first = run.next()
     expect(first.done).toBe(false)
@@ -303,7 +303,7 @@ describe('a search that does not see everything', () => {
 })
 
 describe('expect(log).toBeExplainedBy(model)', () => {
-  it('passes for a log that is explained, and not for one that is not', () => {
+  it('passes only if the log is explained', () => {
     expect(elected).toBeExplainedBy(election)
     const late = [...elected, { action: 'timeout', args: [1] }]
     expect(late).not.toBeExplainedBy(election)
@@ -313,13 +313,13 @@ describe('expect(log).toBeExplainedBy(model)', () => {
     expect(() => expect(elected).not.toBeExplainedBy(election)).toThrow('explained: log')
   })
 
-  it('passes neither way where a limit ended the search', () => {
+  it('fails with and without .not if a limit ended the search', () => {
     const options = { hidden: ['tick'], maxHidden: 9 }
     expect(() => expect([{ action: 'never' }]).toBeExplainedBy(endless, options)).toThrow('inconclusive')
     expect(() => expect([{ action: 'never' }]).not.toBeExplainedBy(endless, options)).toThrow('inconclusive')
   })
 
-  it('takes events and a model, and nothing else', () => {
+  it('rejects arguments that are not a list of events and a model', () => {
     expect(() => expect('log.jsonl').toBeExplainedBy(election)).toThrow('expected a list of events')
     expect(() => expect(elected).toBeExplainedBy({} as Model)).toThrow('expected a model, made by defineModel')
   })

@@ -150,7 +150,7 @@ export function* validating(
   }
 }
 
-/** Disables the per-element representation of sets, because a logged set is compared with the whole value. */
+/** Stores each set as one value instead of per element, because a logged set is compared as a whole. */
 function withWholeSets(shape: StateShape): StateShape {
   const slots = shape.slots.map((flat) => {
     if (flat.slot.kind === 'cell') return flat

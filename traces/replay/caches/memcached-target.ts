@@ -1,5 +1,5 @@
 /** The `memcached` target, which replays traces of the `cache-aside` model. */
-import { openInWorkplace, refuseToKeep, required, requirePrivate, type Target } from '../target.ts'
+import { openInSandbox, refuseToKeep, required, requirePrivate, type Target } from '../target.ts'
 import { cachePlan } from './cache-plan.ts'
 import { memcachedProgram, memcachedRemedy, startMemcached } from './memcached.ts'
 import { MemcachedCache } from './memcached-cache.ts'
@@ -14,10 +14,10 @@ export const memcachedTarget: Target = {
   missing: () => (memcachedProgram() === null ? memcachedRemedy : null),
   plan: cachePlan,
   open: (options, _, { trace }) =>
-    openInWorkplace('memcached', options, async ({ workplace }) => {
+    openInSandbox('memcached', options, async ({ sandbox }) => {
       refuseToKeep('memcached', options)
       requirePrivate(options, 'memcached runs as a private server')
-      const { port } = await startMemcached(workplace(), required(memcachedProgram(), memcachedRemedy))
+      const { port } = await startMemcached(sandbox(), required(memcachedProgram(), memcachedRemedy))
       const hasLeases = options.level === leases || trace.constants['leases'] === true
       return { adapter: new MemcachedCache(port, hasLeases), where: 'a server' }
     }),

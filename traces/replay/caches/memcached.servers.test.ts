@@ -1,4 +1,4 @@
-/** What readers and writers that overtake each other leave in memcached, with leases and without. */
+/** Replays cache-aside races on memcached, with and without leases. */
 import { describe, expect, it } from 'vitest'
 import { cacheAside } from '../../../models/index.ts'
 import { fuzz } from '../../fuzz/fuzz.ts'
@@ -33,7 +33,7 @@ describe.skipIf(missing !== null)(`memcached${missing === null ? '' : ` (skipped
     expect([verdict, reason]).toEqual([expected, why])
   })
 
-  it('takes every walk of the model', async () => {
+  it('conforms on random walks of the model', async () => {
     const { verdict, runs } = await fuzz(cacheAside, memcachedTarget, { constants: { readers: 3, writes: 2 }, runs: 50 })
     expect([verdict, runs.conforming]).toEqual(['conforms', 50])
   })

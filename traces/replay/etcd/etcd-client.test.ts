@@ -15,12 +15,12 @@ async function answering(status: number, body: object): Promise<EtcdClient> {
 
 it.each([
   ['before 3.5.16', { error: 'etcdserver: no leader', message: 'etcdserver: no leader', code: 14 }],
-  ['since then', { message: 'etcdserver: no leader', code: 14 }],
-])('takes a refusal for an error, as etcd answers %s', async (_, body) => {
+  ['since 3.5.16', { message: 'etcdserver: no leader', code: 14 }],
+])('throws EtcdError for an error response in the format used %s', async (_, body) => {
   const client = await answering(503, body)
   await expect(client.put('x', '1')).rejects.toMatchObject({ name: 'EtcdError', message: 'etcdserver: no leader', code: 14 })
 })
 
-it('takes an answer for one', async () => {
+it('parses a successful response', async () => {
   await expect((await answering(200, { header: { revision: '7' } })).revision()).resolves.toBe(7)
 })

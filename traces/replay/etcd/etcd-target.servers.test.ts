@@ -39,7 +39,7 @@ describe.skipIf(program === null)(`a user's etcd${program === null ? ` (skipped:
     expect(await replayOnUrl('etcd', locks, { url: urlFor('root:s3%40%2Fcret@'), runs: 2 })).toMatch(/^reproduced: /)
   })
 
-  it('says that the login is wrong, without the password', async () => {
+  it('reports a wrong login without revealing the password', async () => {
     await expect(replayOnUrl('etcd', locks, { url: urlFor('root:wrong@') })).rejects.toThrow(
       `etcd: the server at ${root.url} refuses the connection: etcdserver: authentication failed`,
     )

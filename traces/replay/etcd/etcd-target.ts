@@ -3,7 +3,7 @@ import { LockAdapter } from '../locks/lock-adapter.ts'
 import { lockPlan } from '../locks/lock-plan.ts'
 import { RegisterAdapter } from '../registers/register-adapter.ts'
 import { registerPlan } from '../registers/register-plan.ts'
-import { levelFor, type OpenTarget, openInWorkplace, required, requirePrivate, type Target, type TargetOptions } from '../target.ts'
+import { levelFor, type OpenTarget, openInSandbox, required, requirePrivate, type Target, type TargetOptions } from '../target.ts'
 import { checkParameters, parseTargetUrl, urlError } from '../target-url.ts'
 import { EtcdClient, EtcdError } from './etcd-client.ts'
 import { EtcdCluster, etcdProgram, etcdRemedy } from './etcd-cluster.ts'
@@ -28,9 +28,9 @@ export const etcdTarget: Target = {
 async function openLock(options: TargetOptions): Promise<OpenTarget> {
   const { url, keep = false } = options
   const level = levelFor('chubby', lockLevels, options)
-  return openInWorkplace('etcd', options, async ({ workplace, name, closingToo }) => {
-    const start = async (): Promise<EtcdCluster> => EtcdCluster.start(workplace(), required(etcdProgram(), etcdRemedy), 3)
-    const { clients, warnings } = url === undefined ? { clients: closingToo(await start()).clients, warnings: [] } : await connect(url)
+  return openInSandbox('etcd', options, async ({ sandbox, name, closeLater }) => {
+    const start = async (): Promise<EtcdCluster> => EtcdCluster.start(sandbox(), required(etcdProgram(), etcdRemedy), 3)
+    const { clients, warnings } = url === undefined ? { clients: closeLater(await start()).clients, warnings: [] } : await connect(url)
     const root = `/${name}/`
     const lock = new EtcdLock(clients, { level, isFenced: level === 'fenced', root, keep })
     return { adapter: new LockAdapter(lock), where: `keys ${root}*`, warnings }
@@ -60,8 +60,8 @@ async function connect(text: string): Promise<{ readonly clients: readonly EtcdC
 async function openRegister(options: TargetOptions, nodes: number): Promise<OpenTarget> {
   const reads = levelFor('raft-clients', readLevels, options)
   requirePrivate(options, 'etcd: this trace controls the messages between servers, which needs private ones')
-  return openInWorkplace('etcd', options, async ({ workplace, name, closingToo }) => {
-    const cluster = closingToo(await EtcdCluster.start(workplace(), required(etcdProgram(), etcdRemedy), nodes))
+  return openInSandbox('etcd', options, async ({ sandbox, name, closeLater }) => {
+    const cluster = closeLater(await EtcdCluster.start(sandbox(), required(etcdProgram(), etcdRemedy), nodes))
     return { adapter: new RegisterAdapter(new EtcdRegister(cluster, name, reads), nodes), where: `key ${name}` }
   })
 }

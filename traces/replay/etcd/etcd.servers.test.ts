@@ -1,4 +1,4 @@
-/** Traces of clients of Raft and of locks with leases on three etcd servers; and what keeps them from happening there. */
+/** Replays register and lock traces on three etcd servers, with and without the settings that prevent them. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { chubby, raftClients } from '../../../models/index.ts'
 import { LockAdapter } from '../locks/lock-adapter.ts'
@@ -43,14 +43,14 @@ describe.skipIf(program === null)(`three etcd servers${program === null ? ` (ski
     expect(await run(plan, 'serializable')).toMatchObject({ verdict: 'reproduced', reason: expect.stringContaining(`${level} violated`) })
   })
 
-  it.each(stale)('a linearizable read waits instead (%s)', { repeats }, async (_, plan) => {
+  it.each(stale)('a linearizable read blocks instead of returning stale data (%s)', { repeats }, async (_, plan) => {
     expect(await run(plan, 'linearizable')).toMatchObject({
       verdict: 'prevented',
       reason: expect.stringMatching(/read at .: waits for the leader$/),
     })
   })
 
-  it('a follower that nothing was kept from reads what was written', { repeats }, async () => {
+  it('an up-to-date follower returns the written value', { repeats }, async () => {
     const [, plan] = stale[0] as (typeof stale)[number]
     const steps = plan.steps.flatMap((step) => {
       if (step.step.kind === 'operation' && step.step.operation === 'read')
@@ -60,12 +60,12 @@ describe.skipIf(program === null)(`three etcd servers${program === null ? ` (ski
     expect(await run({ ...plan, steps }, 'serializable')).toMatchObject({ verdict: 'diverged', reason: 'client 0: read at 1: 1' })
   })
 
-  it('a deposed leader answers a serializable read with what was there before, and no linearizable one', { repeats }, async () => {
+  it('a deposed leader serves a stale serializable read and blocks a linearizable one', { repeats }, async () => {
     expect(await run(deposed, 'serializable')).toMatchObject({ verdict: 'reproduced' })
     expect(await run(deposed, 'linearizable')).toMatchObject({ verdict: 'prevented', reason: 'client 0: read at 0: waits for the leader' })
   })
 
-  it('a member that was cut off is stale until it is back, and then linearizable reads do not wait any more', { repeats }, async () => {
+  it('a partitioned member serves stale reads or blocks linearizable ones until it rejoins', { repeats }, async () => {
     const steps = (level: EtcdReads) => [
       writes('A', 0, 1),
       cutOff(2),
@@ -84,7 +84,7 @@ describe.skipIf(program === null)(`three etcd servers${program === null ? ` (ski
 
   const pending = { kind: 'blocked' } as const
 
-  it('what a leader took that was cut off is lost, and what it had shown is gone when it is back', { repeats }, async () => {
+  it('a write accepted by a partitioned leader is lost', { repeats }, async () => {
     const steps = [
       writes('A', 0, 1),
       cutOff(0),
@@ -103,7 +103,7 @@ describe.skipIf(program === null)(`three etcd servers${program === null ? ` (ski
     })
   })
 
-  it('what a leader took that is not cut off is not lost', { repeats }, async () => {
+  it('a write accepted by a connected leader survives an election', { repeats }, async () => {
     const steps = [writes('A', 0, 1), writes('B', 0, 2), isElected(1), reads('C', 1, 2), writes('C', 1, 3), reads('C', 1, 3)]
     expect(await run(scenario('no lost write', steps, lostWrite(2)), 'linearizable')).toMatchObject({
       verdict: 'diverged',
@@ -117,25 +117,21 @@ describe.skipIf(program === null)(`three etcd servers${program === null ? ` (ski
     return replayOn(new LockAdapter(new EtcdLock(cluster.clients, { level: acts, isFenced: acts === 'fenced', root: `/run${runs}/` })), of)
   }
 
-  it.each(lateHolders)('a holder acts after the next one has (%s)', { repeats }, async (_, plan) => {
+  it.each(lateHolders)('an unfenced former holder writes after its successor (%s)', { repeats }, async (_, plan) => {
     expect(await hold(plan, 'unfenced')).toMatchObject({
       verdict: 'reproduced',
       reason: expect.stringMatching(/^fenced-lock violated: .* as holder 2, then for client \d as holder 1$/),
     })
   })
 
-  it.each(lateHolders)(
-    'a transaction that compares the revision of the lock refuses the former holder (%s)',
-    { repeats },
-    async (_, plan) => {
-      expect(await hold(plan, 'fenced')).toMatchObject({
-        verdict: 'prevented',
-        reason: expect.stringMatching(/act: error FENCED: the lock was created at revision \d+, and not at \d+$/),
-      })
-    },
-  )
+  it.each(lateHolders)('a transaction that compares the lock revision rejects the former holder (%s)', { repeats }, async (_, plan) => {
+    expect(await hold(plan, 'fenced')).toMatchObject({
+      verdict: 'prevented',
+      reason: expect.stringMatching(/act: error FENCED: the lock was created at revision \d+, and not at \d+$/),
+    })
+  })
 
-  it('without the end of the lease, the lock keeps the second client out', { repeats }, async () => {
+  it('the lock excludes the second client if the lease does not expire', { repeats }, async () => {
     const [, plan] = lateHolders[0] as (typeof lateHolders)[number]
     const steps = plan.steps.filter(({ step }) => step.kind !== 'expire')
     expect(await hold({ ...plan, steps }, 'unfenced')).toMatchObject({
@@ -144,7 +140,7 @@ describe.skipIf(program === null)(`three etcd servers${program === null ? ` (ski
     })
   })
 
-  it('replays locks on a server of the user, whose links are not ours', { repeats }, async () => {
+  it('an existing server supports lock traces but not register traces', { repeats }, async () => {
     const { url } = cluster.clients[0] as EtcdClient
     const locks = traceOf(chubby, 'ordered', { bugs: ['no-sequencer-check'] })
     await cluster.ready()
@@ -156,14 +152,14 @@ describe.skipIf(program === null)(`three etcd servers${program === null ? ` (ski
     await expect(etcdTarget.open({ url, level: 'serializable' }, etcdTarget.plan(locks), locks)).rejects.toThrow('not for traces of chubby')
   })
 
-  it('says where no etcd answers', async () => {
+  it('reports an unreachable server without revealing the password', async () => {
     const locks = traceOf(chubby, 'ordered', { bugs: ['no-sequencer-check'] })
     const open = etcdTarget.open({ url: 'http://me:secret@127.0.0.1:1' }, etcdTarget.plan(locks), locks)
     await expect(open).rejects.toThrow(/^no etcd answers at http:\/\/127\.0\.0\.1:1: (?!.*secret)/)
   })
 
-  it('leaves no locks, and no leases, behind', async () => {
-    // Where the machine is busy, a leader may just change.
+  it('leaves no locks or leases behind', async () => {
+    // Poll, because the leader may change on a busy machine.
     await expect.poll(() => cluster.clients[0]?.get(`/run${runs}/lock`)).toBeNull()
     await expect.poll(() => cluster.clients[0]?.leases()).toEqual([])
   })

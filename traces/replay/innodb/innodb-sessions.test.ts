@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { isHeldUp, isWaitingIn } from './innodb-sessions.ts'
 
-/** As servers print it: the report of the last deadlock, and then who waits and who holds. */
+/** Sample output of SHOW ENGINE INNODB STATUS, with a deadlock report followed by the transaction list. */
 const status = (server: string): string => `LATEST DETECTED DEADLOCK
 ---TRANSACTION 1790, ACTIVE 3 sec starting index read
 LOCK WAIT 2 lock struct(s), heap size 1128, 1 row lock(s)
@@ -15,15 +15,15 @@ ${server} thread id 43, OS thread handle 139753808651968, query id 27531 localho
 ${server} thread id 42, OS thread handle 139753809708736, query id 27527 localhost root User sleep
 `
 
-it.each(['MariaDB', 'MySQL'])('%s says which transaction waits for a lock', (server) => {
+it.each(['MariaDB', 'MySQL'])('finds the waiting thread in the InnoDB status of %s', (server) => {
   expect([41, 42, 43, 4].map((thread) => isWaitingIn(status(server), thread))).toEqual([false, false, true, false])
 })
 
 it.each([
-  [true, 'a transaction that goes on', [[1, 7, 8]]],
+  [true, 'an active transaction', [[1, 7, 8]]],
   [
     true,
-    'one that waits for such a one',
+    'a transaction blocked by an active one',
     [
       [1, 7, 8],
       [0, 8, 9],
@@ -31,13 +31,13 @@ it.each([
   ],
   [
     false,
-    'a deadlock, which is about to be found',
+    'a transaction in an undetected deadlock',
     [
       [1, 7, 8],
       [0, 8, 7],
     ],
   ],
-  [false, 'nobody, while others wait', [[0, 8, 9]]],
-] as const)('whether MySQL keeps a statement waiting: %s, it waits for %s', (isHeld, _, waits) => {
+  [false, 'nothing, while others wait', [[0, 8, 9]]],
+] as const)('a MySQL statement counts as blocked (%s) if it waits for %s', (isHeld, _, waits) => {
   expect(isHeldUp(waits)).toBe(isHeld)
 })

@@ -1,4 +1,4 @@
-/** MariaDB and MySQL of the user, by the target of each, and by that of the other one. */
+/** Replays on a user's MariaDB and MySQL, through both targets. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { replayOn } from '../replayer.ts'
 import { ServerSandbox } from '../servers/server-sandbox.ts'
@@ -13,7 +13,7 @@ const { lostUpdate: replayed, dirtyWrite, deadlock } = transactionTraces()
 const unusualDefaults = ['--default-storage-engine=MyISAM', '--autocommit=0', '--completion-type=CHAIN', '--innodb-lock-wait-timeout=1']
 
 function on(product: string, programs: InnodbPrograms | null, remedy: string, tests: (run: Run) => void): void {
-  describe.skipIf(programs === null)(`${product} of the user${programs === null ? ` (skipped: ${remedy})` : ''}`, () => {
+  describe.skipIf(programs === null)(`a user's ${product}${programs === null ? ` (skipped: ${remedy})` : ''}`, () => {
     const place = new ServerSandbox('innodb-test')
     let port = 0
     beforeAll(async () => {
@@ -52,7 +52,7 @@ function on(product: string, programs: InnodbPrograms | null, remedy: string, te
       await expect(replayOnUrl('mariadb', replayed, { url: `mysql://${login}@127.0.0.1:${port}${query}` })).rejects.toThrow(message)
     })
 
-    it('keeps nothing of a run', async () => {
+    it('leaves no databases behind', async () => {
       const connection = await connectTo({ port })
       const [databases] = await connection.query("show databases like 'counterpoint%'")
       await connection.end()
@@ -64,18 +64,18 @@ function on(product: string, programs: InnodbPrograms | null, remedy: string, te
 type Run = (target: string, level: string) => Promise<string>
 
 on('MySQL', testedMysql, addedRemedy, (run) => {
-  it('is taken by its own target, and by that of MariaDB, which names its own', async () => {
+  it('is accepted by both targets, and the mariadb target suggests --on mysql', async () => {
     expect(await run('mysql', 'repeatable read')).toMatch(/^MySQL [\d.]+, repeatable read: reproduced: /)
     expect(await run('mariadb', 'repeatable read')).toMatch(/^MySQL [\d.]+ \(use --on mysql\), repeatable read: reproduced: /)
   })
 })
 
 on('MariaDB', mariadbPrograms(), mariadbRemedy, (run) => {
-  it('is not taken for MySQL', async () => {
+  it('is rejected by the mysql target', async () => {
     await expect(run('mysql', 'repeatable read')).rejects.toThrow(/^--on mysql: this server is MariaDB [\d.]+; use --on mariadb$/)
   })
 
-  it('detects writes over newer values, or not, as the level says', async () => {
+  it('prevents a lost update only with innodb_snapshot_isolation', async () => {
     const [on, off] = ['repeatable read with innodb_snapshot_isolation', 'repeatable read without innodb_snapshot_isolation']
     expect(await run('mariadb', on)).toMatch(new RegExp(`^MariaDB [\\d.]+, ${on}: prevented: T2: write x := 2: error 1020: `))
     expect(await run('mariadb', off)).toMatch(new RegExp(`^MariaDB [\\d.]+, ${off}: reproduced: `))

@@ -1,4 +1,4 @@
-/** Who servers say that they are, recorded from each. */
+/** Tests server detection against responses recorded from real servers. */
 
 import { describe, expect, it } from 'vitest'
 import type { SqlSessions } from '../sql/sql-sessions.ts'
@@ -15,16 +15,19 @@ const recorded = {
 
 function server(name: keyof typeof recorded): ReturnType<typeof serverAt> {
   const [version, ...settings]: Recorded = recorded[name]
-  const ask = async (statement: string): Promise<unknown> => (statement === 'select version()' ? [[version]] : settings)
-  return serverAt(async () => ({ ask, close: async () => {} }) as unknown as SqlSessions)
+  const sessions: Pick<SqlSessions, 'ask' | 'close'> = {
+    ask: async (statement) => (statement === 'select version()' ? [[version]] : settings),
+    close: async () => {},
+  }
+  return serverAt(async () => sessions as SqlSessions)
 }
 
-describe('a replay is headed by', () => {
+describe('the heading of a replay', () => {
   it.each([
     ['mariadb', 'MariaDB 11.8', 'MariaDB 11.8.9'],
     ['mysql', 'MySQL 9.6', 'MySQL 9.6.0'],
     ['mariadb', 'MySQL 9.6', 'MySQL 9.6.0 (use --on mysql)'],
-  ] as const)('the server that answers --on %s: %s', async (target, name, heading) => {
+  ] as const)('names the actual product for --on %s with %s', async (target, name, heading) => {
     expect(headingOf(target, await server(name))).toBe(heading)
   })
 
@@ -34,18 +37,18 @@ describe('a replay is headed by', () => {
     ['MariaDB 11.8', rollbackLevel, `${rollbackLevel}, with innodb_snapshot_isolation`],
     ['MariaDB 11.8', 'serializable', 'serializable'],
     ['MySQL 9.6', 'repeatable read', 'repeatable read'],
-  ] as const)('what a level is in %s: %s', async (name, level, inForce) => {
+  ] as const)('shows the effective level on %s for %s', async (name, level, inForce) => {
     expect(levelInForce(level, await server(name))).toBe(inForce)
   })
 })
 
-describe('one line says', () => {
-  it('which target a MariaDB has that is taken for MySQL', async () => {
+describe('the error message', () => {
+  it('suggests --on mariadb if the mysql target finds MariaDB', async () => {
     const found = await server('MariaDB 10.11')
     expect(() => headingOf('mysql', found)).toThrow('--on mysql: this server is MariaDB 10.11.19; use --on mariadb')
   })
 
-  it('which settings a server lacks', async () => {
+  it('names a setting that the server lacks', async () => {
     const found = await server('MySQL 9.6')
     const level = 'repeatable read with innodb_snapshot_isolation'
     expect(() => levelInForce(level, found)).toThrow(`--level ${level}: MySQL 9.6.0 has no such setting`)

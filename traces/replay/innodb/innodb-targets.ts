@@ -4,7 +4,7 @@ import { privateTimeoutMs, targetTimeoutMs } from '../servers/timeout.ts'
 import { sqlLevels } from '../sql/sql-place.ts'
 import type { SqlSessions } from '../sql/sql-sessions.ts'
 import { SqlTransactions } from '../sql/sql-transactions.ts'
-import { type OpenTarget, openInWorkplace, required, type Target, type TargetOptions } from '../target.ts'
+import { type OpenTarget, openInSandbox, required, type Target, type TargetOptions } from '../target.ts'
 import { transactionsPlan } from '../transactions/plan.ts'
 import { withVersion } from '../versions.ts'
 import { type InnodbServer, innodbPlace, rollbackLevel, serverAt, snapshotLevels, startOptions } from './innodb-place.ts'
@@ -48,12 +48,12 @@ export const mysqlTarget: Target = {
 
 function openDatabase(target: 'mariadb' | 'mysql', options: TargetOptions, programs: () => InnodbPrograms): Promise<OpenTarget> {
   const { url, level = usualLevel, keep } = options
-  return openInWorkplace(target, options, async ({ workplace, name }) => {
+  return openInSandbox(target, options, async ({ sandbox, name }) => {
     const started = startOptions(level)
     if (url !== undefined && started.length > 0)
       throw new UserError('bad-option', `${level} is a start option of the server (${started.join(' ')}); remove --target`)
     const own = url === undefined ? null : parseInnodbUrl(url)
-    const port = own === null ? (await startInnodb(workplace(), programs(), started)).port : 0
+    const port = own === null ? (await startInnodb(sandbox(), programs(), started)).port : 0
     const openSessions = (): Promise<SqlSessions> =>
       own === null
         ? innodbSessions(() => connectTo({ port }), privateTimeoutMs)

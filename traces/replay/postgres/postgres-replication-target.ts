@@ -3,7 +3,7 @@ import { UserError } from '../../../checker/index.ts'
 import { ReplicationGroup } from '../replication/replication-group.ts'
 import { asInTheTrace, type ReplicationLevel, settingsOf } from '../replication/replication-levels.ts'
 import { replicationPlan } from '../replication/replication-plan.ts'
-import { openInWorkplace, required, requirePrivate, type Target } from '../target.ts'
+import { openInSandbox, required, requirePrivate, type Target } from '../target.ts'
 import { PostgresReplication } from './postgres-replication.ts'
 import { makeTemplate, postgresPrograms, postgresRemedy } from './postgres-server.ts'
 
@@ -25,7 +25,7 @@ export const postgresReplicationTarget: Target = {
   missing: () => (postgresPrograms() === null ? postgresRemedy : null),
   plan: replicationPlan,
   open: (options, _, { trace }) =>
-    openInWorkplace('postgres-replication', options, async ({ workplace }) => {
+    openInSandbox('postgres-replication', options, async ({ sandbox }) => {
       const { level = asInTheTrace } = options
       requirePrivate(options, 'postgres-replication blocks links and promotes standbys, which needs private servers')
       if (trace.constants['mode'] === 'wait' && !('acks' in (postgresReplicationLevels[level] ?? {})))
@@ -35,8 +35,8 @@ export const postgresReplicationTarget: Target = {
         )
       const settings = settingsOf(trace, postgresReplicationLevels[level] ?? {})
       const programs = required(postgresPrograms(), postgresRemedy)
-      const template = await makeTemplate(workplace(), programs)
-      const system = new PostgresReplication(workplace(), programs, settings, template)
+      const template = await makeTemplate(sandbox(), programs)
+      const system = new PostgresReplication(sandbox(), programs, settings, template)
       return { adapter: new ReplicationGroup(system, settings, level), where: `${settings.servers} servers` }
     }),
 }

@@ -1,4 +1,4 @@
-/** Traces of replication on a PostgreSQL primary and its standbys, and what keeps each from happening. */
+/** Replays replication traces on a PostgreSQL primary and its standbys, with and without the settings that prevent them. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { type RealRun, replayOn } from '../replayer.ts'
 import { ReplicationGroup } from '../replication/replication-group.ts'
@@ -15,7 +15,7 @@ import { makeTemplate, type PostgresPrograms, postgresPrograms, postgresRemedy }
 
 const told = ({ verdict, reason }: RealRun): string => `${verdict}: ${reason}`
 
-/** Runs traces on servers that are copies of the same data. */
+/** Returns a function that replays a named trace on fresh copies of one data directory. */
 function replayer(
   programs: PostgresPrograms | null,
 ): (name: string, level?: string | ReplicationLevel, scenario?: Scenario) => Promise<string> {
@@ -55,7 +55,7 @@ describe.skipIf(programs === null)(`PostgreSQL replication${programs === null ? 
     ['a replica promoted that lags', /^reproduced: acknowledged write 1 is lost$/],
     ['a write seen at a replica first', /read null, the initial value, after it had read\s+1/],
     ['a client that waits for a replica that is down', /client 0 waits for an answer to its write of 1/],
-  ])('shows %s', { repeats }, async (name, reason) => {
+  ])('reproduces %s', { repeats }, async (name, reason) => {
     const done = await run(name)
     expect(done).toMatch(/^reproduced/)
     expect(done).toMatch(reason)
@@ -83,26 +83,26 @@ describe.skipIf(programs === null)(`PostgreSQL replication${programs === null ? 
     expect(await run(name, level)).toBe(`prevented: ${reason}`)
   })
 
-  describe('of two writes that wait for a standby', () => {
+  describe('with two writes waiting for a standby', () => {
     const fork = (options: LongForkOptions): Promise<string> =>
       run('a replica promoted that lags', { isRelayed: true, ignoresTooFew: true }, longForkScenario(options))
 
-    it('shows one first at a standby, and the other first at the primary, as its client has given up', {
+    it('reproduces a long fork between a standby and the primary if one client stops waiting', {
       repeats,
     }, async () => {
       expect(await fork({ second: 'primary' })).toMatch(/^reproduced: snapshot-isolation violated, .*long-fork/)
     })
 
-    it('shows none first at the primary, where both wait', { repeats }, async () => {
+    it('shows neither write on the primary while both clients wait', { repeats }, async () => {
       expect(await fork({ second: 'primary', isPatient: true })).toBe('prevented: client 3: reads all at 0: []')
     })
 
-    it('has no two standbys that show them in different orders', { repeats }, async () => {
+    it('prevents a long fork between two standbys', { repeats }, async () => {
       expect(await fork({ second: 'standby' })).toBe('prevented: 0 → 2: write 2: [1,2]')
     })
   })
 
-  it('does not bring back an old primary that has writes of its own', async () => {
+  it('is inconclusive for a trace that demotes a server', async () => {
     expect(await run('two sides that accept writes, each with a replica', 'synchronous, any 1')).toMatch(
       /^inconclusive: .* does not support this step: server 2: follow$/,
     )
@@ -111,7 +111,7 @@ describe.skipIf(programs === null)(`PostgreSQL replication${programs === null ? 
 
 const newer = newerPostgres()
 
-describe.skipIf(newer === null)(`the servers of a newer PostgreSQL${newer === null ? ` (skipped: ${addedRemedy})` : ''}`, () => {
+describe.skipIf(newer === null)(`replication on a newer PostgreSQL${newer === null ? ` (skipped: ${addedRemedy})` : ''}`, () => {
   const run = replayer(newer)
 
   it.each([
@@ -119,13 +119,13 @@ describe.skipIf(newer === null)(`the servers of a newer PostgreSQL${newer === nu
     ['an acknowledged write that a failover loses', undefined, /^reproduced/],
     ['an acknowledged write that a failover loses', 'synchronous', /^prevented: .* waits for a synchronous standby$/],
     ['a write seen at a replica first', undefined, /^reproduced/],
-  ])('replicate, too: %s (level: %s)', { repeats }, async (name, level, verdict) => {
+  ])('gives the expected verdict for %s (level: %s)', { repeats }, async (name, level, verdict) => {
     expect(await run(name, level)).toMatch(verdict)
   })
 })
 
-describe('the target', () => {
-  it('says what it does not do before it starts anything', async () => {
+describe('the postgres-replication target', () => {
+  it('rejects mode=wait and --target before starting servers', async () => {
     const replayed = traceNamed('a read of a write that has too few acknowledgements')
     const scenario = target.plan(replayed)
     await expect(target.open({}, scenario, replayed)).rejects.toThrow(/has no mode wait/)

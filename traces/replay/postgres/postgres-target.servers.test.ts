@@ -105,7 +105,7 @@ describe.skipIf(programs === null)(`a user's PostgreSQL${programs === null ? ` (
         await sandbox.start({ name: 'pgbouncer', command: pgbouncer ?? '', args: [file], owner: unprivileged(), isReady })
       })
 
-      /** The changed settings of every server connection. Each open transaction occupies one, so this also fills the pool. */
+      /** Returns the session-level settings of every pooled connection. It opens enough transactions to occupy the whole pool. */
       async function inspectPool(mode: string): Promise<readonly unknown[]> {
         const clients: Client[] = []
         const found: unknown[] = []

@@ -1,7 +1,7 @@
 /** The `postgres` target, which replays traces of the `transactions` model. */
 import { sqlLevels } from '../sql/sql-place.ts'
 import { SqlTransactions } from '../sql/sql-transactions.ts'
-import { openInWorkplace, required, type Target } from '../target.ts'
+import { openInSandbox, required, type Target } from '../target.ts'
 import { transactionsPlan } from '../transactions/plan.ts'
 import { postgresPlace } from './postgres-place.ts'
 import { connect, connectTo, postgresPrograms, postgresRemedy, startPostgres } from './postgres-server.ts'
@@ -18,14 +18,14 @@ export const postgresTarget: Target = {
   missing: () => (postgresPrograms() === null ? postgresRemedy : null),
   plan: transactionsPlan,
   open: (options) =>
-    openInWorkplace('postgres', options, async ({ workplace, name }) => {
+    openInSandbox('postgres', options, async ({ sandbox, name }) => {
       const { url, level = usualLevel, keep } = options
       if (url !== undefined) {
         const { config, warnings } = parsePostgresUrl(url)
         const place = await postgresPlace(() => connect(config), name, false)
         return { adapter: new SqlTransactions(place, level, keep), where: place.where, warnings }
       }
-      const { port } = await startPostgres(workplace(), required(postgresPrograms(), postgresRemedy))
+      const { port } = await startPostgres(sandbox(), required(postgresPrograms(), postgresRemedy))
       const place = await postgresPlace(() => connectTo(port), name)
       return { adapter: new SqlTransactions(place, level, keep), where: place.where }
     }),

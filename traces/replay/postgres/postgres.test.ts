@@ -26,12 +26,12 @@ describe.skipIf(programs === null)(`sessions of PostgreSQL${programs === null ? 
 
   const run = (actor: string, statement: string): Promise<StepResult> => sessions.run(actor, statement)
 
-  it('say what a statement came to, and with which code it failed', async () => {
+  it('report the rows or the error code of a statement', async () => {
     expect(await run('A', 'select 1, 2')).toEqual({ outcome: { kind: 'ok', value: [[1, 2]] }, completed: [] })
     expect((await run('A', 'select from')).outcome).toMatchObject({ kind: 'error', code: '42601', definite: true })
   })
 
-  it('are blocked by whom the server says, and go on when it ends', async () => {
+  it('report the blocking actor, and the completion after it commits', async () => {
     await run('A', 'begin')
     await run('B', 'begin')
     await run('A', "update t set v = 1 where k = 'x'")
@@ -42,7 +42,7 @@ describe.skipIf(programs === null)(`sessions of PostgreSQL${programs === null ? 
     await run('B', 'rollback')
   })
 
-  it('see a deadlock end with a victim', async () => {
+  it('report a deadlock error for exactly one transaction', async () => {
     for (const actor of ['A', 'B']) await run(actor, 'begin')
     await run('A', "update t set v = 1 where k = 'x'")
     await run('B', "update t set v = 1 where k = 'y'")

@@ -1,5 +1,5 @@
 /** The `redis-cluster` target, which replays traces of slot migration. */
-import { openInWorkplace, refuseToKeep, required, requirePrivate, type Target } from '../target.ts'
+import { openInSandbox, refuseToKeep, required, requirePrivate, type Target } from '../target.ts'
 import { clusterSettings, RedisCluster } from './redis-cluster.ts'
 import { redisClusterPlan } from './redis-cluster-plan.ts'
 import { RedisServer, redisProgram, redisRemedy } from './redis-server.ts'
@@ -12,14 +12,13 @@ export const redisClusterTarget: Target = {
   missing: () => (redisProgram() === null ? redisRemedy : null),
   plan: redisClusterPlan,
   open: (options) =>
-    openInWorkplace('redis-cluster', options, async ({ workplace }) => {
+    openInSandbox('redis-cluster', options, async ({ sandbox }) => {
       refuseToKeep('redis-cluster', options)
       requirePrivate(options, 'redis-cluster moves slots, which needs private servers')
       const program = required(redisProgram(), redisRemedy)
-      const place = workplace()
       const servers = [
-        await RedisServer.start(place, program, clusterSettings(await place.freePort())),
-        await RedisServer.start(place, program, clusterSettings(await place.freePort())),
+        await RedisServer.start(sandbox(), program, clusterSettings(await sandbox().freePort())),
+        await RedisServer.start(sandbox(), program, clusterSettings(await sandbox().freePort())),
       ]
       return { adapter: new RedisCluster(servers), where: `${servers.length} servers` }
     }),

@@ -1,4 +1,4 @@
-/** What a slot that moves comes to in a Redis Cluster, for the counterexamples of the model and for its correct walks. */
+/** Replays the slot migration counterexamples on a Redis Cluster. */
 import { describe, expect, it } from 'vitest'
 import { redisCluster } from '../../../models/index.ts'
 import { traceOf } from '../registers/testing/cluster-traces.ts'

@@ -1,4 +1,4 @@
-/** Two holders of a lock act, in the wrong order, on real Redis servers, from the traces of the model's known bugs; tokens prevent it. */
+/** Replays lock counterexamples on Redis, with and without fencing tokens. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { check } from '../../../checker/index.ts'
 import { chubby } from '../../../models/index.ts'
@@ -15,7 +15,7 @@ import { RedisConnection, RedisServer, redisProgram, redisRemedy } from './redis
 
 const program = redisProgram()
 
-/** The shortest trace of a known bug, at its constants. */
+/** Returns the scenario for the shortest trace of a bug. */
 function planOf(bug: string, constants: Readonly<Record<string, number | boolean | string>> = {}): Scenario {
   const { violations } = check(chubby, { bugs: [bug], properties: ['ordered'], constants })
   const [violation] = violations
@@ -46,25 +46,29 @@ describe.skipIf(program === null)(`locks in Redis${program === null ? ` (${redis
     return replayOn(new LockAdapter(new RedisLock(addresses, { level: 'as tested', root: `run${runs}:`, isFenced })), scenario)
   }
 
-  it.each(plans)('one server: a holder acts after the next one has (%s)', { repeats }, async (_, scenario) => {
+  it.each(plans)('on one server, a former holder writes after its successor (%s)', { repeats }, async (_, scenario) => {
     expect(await run(scenario, 1)).toMatchObject({
       verdict: 'reproduced',
       reason: expect.stringMatching(/^fenced-lock violated: .* as holder 2, then for client \d as holder 1$/),
     })
   })
 
-  it.each(plans)('a majority of five servers does not help (%s)', { repeats }, async (_, scenario) => {
-    expect(await run(scenario, 5)).toMatchObject({ verdict: 'reproduced' })
-  })
+  it.each(plans)(
+    'on a majority of five servers, a former holder still writes after its successor (%s)',
+    { repeats },
+    async (_, scenario) => {
+      expect(await run(scenario, 5)).toMatchObject({ verdict: 'reproduced' })
+    },
+  )
 
-  it.each(plans)('a resource that checks tokens refuses the former holder (%s)', { repeats }, async (_, scenario) => {
+  it.each(plans)('a resource that checks fencing tokens rejects the former holder (%s)', { repeats }, async (_, scenario) => {
     expect(await run(scenario, 1, true)).toMatchObject({
       verdict: 'prevented',
       reason: expect.stringContaining('error FENCED: token 1 is older than 2'),
     })
   })
 
-  it('without the end of the lease, the lock keeps the second client out', { repeats }, async () => {
+  it('the lock excludes the second client if the lease does not expire', { repeats }, async () => {
     for (const count of [1, 5] as const) {
       const [, scenario] = plans[0] as (typeof plans)[number]
       const steps = scenario.steps.filter(({ step }) => step.kind !== 'expire')
@@ -75,7 +79,7 @@ describe.skipIf(program === null)(`locks in Redis${program === null ? ` (${redis
     }
   })
 
-  describe('a client that is late with its release', () => {
+  describe('a release after the lease has expired', () => {
     const step = (real: RealStep, value: number | null = null): PlannedStep => {
       const text = real.kind === 'operation' ? `${real.actor}: ${real.operation}` : real.kind
       return { step: real, text, of: 0, allowed: [{ kind: 'ok', value }], refusals: [{ kind: 'ok' }], showsNull: true }
@@ -84,7 +88,7 @@ describe.skipIf(program === null)(`locks in Redis${program === null ? ` (${redis
       const planned = step({ kind: 'operation', actor, operation: name, argument: null }, value)
       return name === 'use' ? { ...planned, allowed: [{ kind: 'ok' }] } : planned
     }
-    /** The model has no such mistake, so this is no trace of it. */
+    /** A handwritten scenario, because the model does not have this bug. */
     const lateRelease = (release: PlannedStep): Scenario => ({
       ...(plans[0]?.[1] as Scenario),
       name: 'a late release',
@@ -101,14 +105,14 @@ describe.skipIf(program === null)(`locks in Redis${program === null ? ` (${redis
       ],
     })
 
-    it.each([1, 5] as const)('takes the lock from the next one if it deletes it (%i servers)', { repeats }, async (count) => {
+    it.each([1, 5] as const)('frees the lock of the next holder if it uses DEL (%i servers)', { repeats }, async (count) => {
       expect(await run(lateRelease(operation('A', 'delete')), count)).toMatchObject({
         verdict: 'reproduced',
         reason: expect.stringContaining('for C as holder 3, then for B as holder 2'),
       })
     })
 
-    it.each([1, 5] as const)('does not if it deletes only its own (%i servers)', { repeats }, async (count) => {
+    it.each([1, 5] as const)('has no effect if it checks ownership (%i servers)', { repeats }, async (count) => {
       expect(await run(lateRelease(operation('A', 'release', 0)), count)).toMatchObject({
         verdict: 'prevented',
         reason: 'C: acquire: null',

@@ -1,7 +1,7 @@
 import type { Replay } from '../../document/replay.ts'
 import { quorumPlan } from '../quorum/quorum-plan.ts'
 import type { QuorumOptions } from '../quorum/quorum-request.ts'
-import { openInWorkplace, refuseToKeep, required, requirePrivate, type Target } from '../target.ts'
+import { openInSandbox, refuseToKeep, required, requirePrivate, type Target } from '../target.ts'
 import { RedisQuorum, type RedisQuorumOptions } from './redis-quorum.ts'
 import { RedisServer, redisProgram, redisRemedy } from './redis-server.ts'
 
@@ -28,13 +28,13 @@ export const redisQuorumTarget: Target = {
   missing: () => (redisProgram() === null ? redisRemedy : null),
   plan: quorumPlan,
   open: (options, { nodes = 3 }, replayed) =>
-    openInWorkplace('redis-quorum', options, async ({ workplace, name }) => {
+    openInSandbox('redis-quorum', options, async ({ sandbox, name }) => {
       refuseToKeep('redis-quorum', options)
       const { level = usualLevel } = options
       requirePrivate(options, 'redis-quorum crashes servers, which needs private ones')
       const program = required(redisProgram(), redisRemedy)
       const servers: RedisServer[] = []
-      while (servers.length < nodes) servers.push(await RedisServer.start(workplace(), program, durableSettings))
+      while (servers.length < nodes) servers.push(await RedisServer.start(sandbox(), program, durableSettings))
       return { adapter: new RedisQuorum(servers, quorumOptions(replayed, level, name)), where: `keys ${name}*` }
     }),
 }

@@ -1,6 +1,6 @@
 /**
- * Quorums over real Redis servers: what the tables of the model dynamo say of reads and writes happens there, and each remedy prevents it.
- * And whatever walk the model takes at random, the servers under our coordinator take it, too.
+ * Replays the anomalies of the `dynamo` model on Redis servers, and checks that the appropriate level prevents each. Also checks
+ * conformance on random walks.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { check, program, type State, simulation, type TraceStep } from '../../../checker/index.ts'
@@ -20,7 +20,7 @@ const two = { nodes: 2, N: 2, R: 1, W: 2 }
 const skewed = { ...two, writes: 2, readers: 0, skew: 2, judge: 'durability' }
 const sloppy = { nodes: 4, quorum: 'sloppy', crashes: 1 }
 
-/** By what happens, the property that it breaks and the constants of the model. */
+/** The violated property and the model constants for each anomaly. */
 const scenarios: Readonly<Record<string, readonly [property: string, constants: Constants]>> = {
   'stale read, R + W <= N': ['freshReads', { R: 1, W: 2, judge: 'freshness' }],
   'new, then old, R + W > N': ['linearizable', { reads: 2 }],
@@ -34,7 +34,7 @@ const scenarios: Readonly<Record<string, readonly [property: string, constants: 
   ],
 }
 
-/** What each level makes of it: ✗ is reproduced. */
+/** The expected result at each level, in the order of the target's `levels`. ✗ means reproduced. */
 const measured: Readonly<Record<string, string>> = {
   'stale read, R + W <= N': '✗ | waits | ✗ | ✗ | ✗',
   'new, then old, R + W > N': '✗ | ✗ | newer | ✗ | ✗',
@@ -61,12 +61,12 @@ describe.skipIf(redisProgram() === null)(`quorums over Redis servers${redisProgr
     runs += 1
     const adapter = new RedisQuorum(servers.slice(0, scenario.nodes), quorumOptions(replayed, level, `run${runs}`))
     const found = await replayOn(adapter, scenario)
-    // A trace may end while a server is down.
+    // Restart any server that the trace left crashed.
     for (const server of servers) if (!(await answers(server))) await server.restart()
     return found
   }
 
-  it.each(Object.keys(scenarios))('%s: on the servers, too, but not with the remedy', { repeats }, async (name) => {
+  it.each(Object.keys(scenarios))('reproduce "%s" except at the level that prevents it', { repeats }, async (name) => {
     const [property, constants] = scenarios[name] as readonly [string, Constants]
     const [violation] = check(dynamo, { constants, properties: [property] }).violations
     if (violation === undefined) throw new Error('not violated')
@@ -88,7 +88,7 @@ describe.skipIf(redisProgram() === null)(`quorums over Redis servers${redisProgr
     'suspicions with sloppy quorums': { ...walked, nodes: 3, N: 2, R: 1, W: 2, quorum: 'sloppy', suspicions: 2, readRepair: 'async' },
   }
 
-  it.each(Object.keys(walks))('take the walks of the model: %s', async (name) => {
+  it.each(Object.keys(walks))('conform on random walks: %s', async (name) => {
     for (let seed = 1; seed <= walksOfEach; seed += 1) {
       const found = await run(walk(walks[name] ?? {}, seed))
       const last = found.steps.at(-1)
@@ -102,7 +102,7 @@ describe.skipIf(redisProgram() === null)(`quorums over Redis servers${redisProgr
     [{ bugs: ['last-message-wins'] }, 'last-message-wins is a bug of the nodes'],
     [{ property: 'convergence' }, 'this one violates convergence'],
     [{ constants: { versions: 'vector', keys: 1, tokens: 1, deletes: false } }, 'this one has versions=vector'],
-  ])('refuse a trace with %j', (changed, why) => {
+  ])('reject a trace with %j', (changed, why) => {
     const replayed = walk({}, 1)
     expect(() => quorumPlan({ ...replayed, trace: { ...replayed.trace, ...changed } })).toThrow(why)
   })
@@ -120,7 +120,7 @@ async function answers({ address }: RedisServer): Promise<boolean> {
   return connection !== null
 }
 
-/** Steps at random, as a trace that is said to break linearizability. */
+/** Returns a random walk, labelled as a violation of linearizability. */
 function walk(constants: Constants, seed: number): Replay {
   const instance = program(dynamo, { constants, properties: ['linearizable'] })
   const sim = simulation(instance)

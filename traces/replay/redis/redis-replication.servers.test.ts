@@ -1,4 +1,4 @@
-/** Traces of replication on a Redis primary and its replicas, and what keeps each from happening. */
+/** Replays replication traces on a Redis primary and its replicas, with and without the settings that prevent them. */
 import { describe, expect, it } from 'vitest'
 import { type RealRun, replayOn } from '../replayer.ts'
 import { traceNamed } from '../replication/testing/traces.ts'
@@ -33,7 +33,7 @@ describe.skipIf(missing !== null)(`Redis replication${missing === null ? '' : ` 
     ['a write that is acknowledged by its primary alone', 'asynchronous', /^reproduced: acknowledged write 1 is lost$/],
     ['two sides that accept writes, each with a replica', 'WAIT 1', /server 0 has acknowledged 1 and server 1 2/],
     ['a client that waits for a replica that is down', 'WAIT all', /client 0 waits for an answer to its write of 1/],
-  ])('shows %s (level: %s)', { repeats }, async (name, level, reason) => {
+  ])('reproduces %s (level: %s)', { repeats }, async (name, level, reason) => {
     const done = await run(name, level)
     expect(told(done)).toMatch(/^reproduced/)
     expect(told(done)).toMatch(reason)
@@ -57,13 +57,13 @@ describe.skipIf(missing !== null)(`Redis replication${missing === null ? '' : ` 
     expect(told(await run(name, level))).toBe(`prevented: ${reason}`)
   })
 
-  it('shows a write before it is acknowledged, where a replica could be ahead of its primary', { repeats }, async () => {
+  it('makes a write visible on the primary before it is acknowledged, so no replica is ahead', { repeats }, async () => {
     expect(told(await run('a write seen at a replica first', 'WAIT all'))).toBe('prevented: client 1: read at 0: 1')
   })
 })
 
-describe('the target', () => {
-  it('says what it does not do before it starts anything', async () => {
+describe('the redis-replication target', () => {
+  it('rejects unsupported modes, properties and --target before starting servers', async () => {
     const replayed = traceNamed('a replica promoted that lags')
     const scenario = target.plan(replayed)
     await expect(target.open({}, scenario, replayed)).rejects.toThrow(/has no mode semi-sync/)

@@ -1,4 +1,4 @@
-/** Private Redis servers, and what commands come to. */
+/** Tests private Redis servers and the outcomes of commands. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { ServerSandbox } from '../servers/server-sandbox.ts'
 import { RedisConnection, RedisServer, redisProgram, redisRemedy } from './redis-server.ts'
@@ -15,7 +15,7 @@ describe.skipIf(program === null)(`a private Redis server${program === null ? ` 
   })
   afterAll(() => place?.close())
 
-  it('answers commands, and tells its errors by their codes', async () => {
+  it('returns command results, and errors with their codes', async () => {
     const connection = await RedisConnection.open(server.address)
     expect(await connection.product()).toMatch(/^(Redis|Valkey) \d+\.\d+/)
     expect(await connection.command('SET', 'x', 1)).toEqual({ kind: 'ok', value: 'OK' })
@@ -26,7 +26,7 @@ describe.skipIf(program === null)(`a private Redis server${program === null ? ` 
     connection.close()
   })
 
-  it('keeps nothing after a crash, and connections do not come back by themselves', async () => {
+  it('loses its data in a crash, and connections do not reconnect', async () => {
     const connection = await RedisConnection.open(server.address)
     await connection.ask('SET', 'y', 1)
     const waiting = connection.command('BLPOP', 'nothing', 0)
@@ -40,7 +40,7 @@ describe.skipIf(program === null)(`a private Redis server${program === null ? ` 
     connection.close()
   })
 
-  it('says where nobody answers, without the password', async () => {
+  it('reports an unreachable server without revealing the password', async () => {
     const port = await place.freePort()
     await expect(RedisConnection.open({ url: `redis://me:secret@127.0.0.1:${port}/0` })).rejects.toThrow(
       `no Redis server answers at redis://me@127.0.0.1:${port}/0`,

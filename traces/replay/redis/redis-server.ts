@@ -214,9 +214,9 @@ export function describeKeys(run: string, { url }: TargetOptions): string {
 }
 
 /** Checks that the server given with --target is usable, or starts a private one. */
-export async function redisFor({ url }: TargetOptions, workplace: () => ServerSandbox): Promise<RedisPlace> {
+export async function redisFor({ url }: TargetOptions, sandbox: () => ServerSandbox): Promise<RedisPlace> {
   if (url === undefined)
-    return { address: (await RedisServer.start(workplace(), required(redisProgram(), redisRemedy))).address, warnings: [] }
+    return { address: (await RedisServer.start(sandbox(), required(redisProgram(), redisRemedy))).address, warnings: [] }
   const connection = await RedisConnection.open({ url })
   try {
     return { address: { url }, warnings: [...parseRedisUrl(url).warnings, ...warnOfEviction((await connection.info('memory')) ?? '')] }

@@ -1,7 +1,7 @@
 /** The `redis-stream` target, which replays traces of the `sqs` and `consumer-offsets` models. */
 import { consumerPlan } from '../queues/consumer-plan.ts'
 import { sqsPlan } from '../queues/sqs-plan.ts'
-import { openInWorkplace, refuseToKeep, type Target } from '../target.ts'
+import { openInSandbox, refuseToKeep, type Target } from '../target.ts'
 import { describeKeys, keysOf, redisFor, redisProgram, redisRemedy } from './redis-server.ts'
 import { RedisStream, streamLevels } from './redis-stream.ts'
 
@@ -14,11 +14,11 @@ export const redisStreamTarget: Target = {
   missing: () => (redisProgram() === null ? redisRemedy : null),
   plan: (replayed) => (replayed.trace.model === 'sqs' ? sqsPlan(replayed) : consumerPlan(replayed)),
   open: (options) =>
-    openInWorkplace('redis-stream', options, async ({ workplace, name }) => {
+    openInSandbox('redis-stream', options, async ({ sandbox, name }) => {
       refuseToKeep('redis-stream', options)
       const { keep = false } = options
       const level = streamLevels.find((one) => one === options.level) ?? streamLevels[0]
-      const { address, warnings } = await redisFor(options, workplace)
+      const { address, warnings } = await redisFor(options, sandbox)
       return { adapter: new RedisStream(address, { level, root: keysOf(name), keep }), where: describeKeys(name, options), warnings }
     }),
 }

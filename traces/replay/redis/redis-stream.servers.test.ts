@@ -1,4 +1,4 @@
-/** What a queue in Redis comes to where workers are slow or crash, and where messages are sent again. */
+/** Replays traces with slow workers, crashes and resent messages on a Redis stream. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { consumerOffsets, sqs } from '../../../models/index.ts'
 import { fuzz } from '../../fuzz/fuzz.ts'
@@ -44,7 +44,7 @@ describe.skipIf(missing !== null)(`a stream in Redis${missing === null ? '' : ` 
     expect([verdict, reason]).toEqual([expected, why])
   })
 
-  it('takes every walk of the models in which nobody is late', async () => {
+  it('conforms on random walks without timeouts', async () => {
     for (const [model, constants] of [
       [sqs, { messages: 3 }],
       [sqs, { kind: 'standard', workers: 1 }],
@@ -56,7 +56,7 @@ describe.skipIf(missing !== null)(`a stream in Redis${missing === null ? '' : ` 
     }
   })
 
-  it('leaves nothing in the server of the user', async () => {
+  it('leaves no keys behind', async () => {
     const own = await RedisConnection.open({ url })
     expect(await own.ask('KEYS', '*')).toEqual([])
     own.close()

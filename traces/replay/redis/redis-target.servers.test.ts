@@ -1,4 +1,4 @@
-/** Replays on a user's Redis that refuses something. The user has a key of their own in database 0. */
+/** Replays on a user's Redis in restrictive configurations. Database 0 holds a key of the user's that must survive. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { sqs } from '../../../models/index.ts'
 import { fuzz } from '../../fuzz/fuzz.ts'
@@ -61,7 +61,7 @@ describe.skipIf(program === null)(`a user's Redis${program === null ? ` (skipped
     }
   })
 
-  it('works for a user without INFO, and says when the login is wrong', async () => {
+  it('works for a user without the INFO permission, and reports a wrong login', async () => {
     await admin.ask('ACL', 'SETUSER', 'ada', 'on', '>s3@cret', '~*', '+@all', '-@dangerous')
     expect(await replayOnUrl('redis-lock', locks, { url: `redis://ada@${host}?password=s3@cret` })).toMatch(/^reproduced: /)
     await expect(replayOnUrl('redis-lock', locks, { url: `redis://ada@${host}?password=wrong` })).rejects.toThrow(
@@ -69,7 +69,7 @@ describe.skipIf(program === null)(`a user's Redis${program === null ? ` (skipped
     )
   })
 
-  it('names the keys that it may not delete', async () => {
+  it('reports the keys that it lacks permission to delete', async () => {
     await admin.ask('ACL', 'SETUSER', 'default', '-del')
     await expect(replayOnUrl('redis-lock', locks, { url: `redis://${host}/1` })).rejects.toThrow(/could not remove .*keys \{counterpoint_/)
   })

@@ -1,4 +1,4 @@
-/** The targets that start Redis servers of their own, as the command line opens them. */
+/** Tests the Redis targets through the same calls as the command line. */
 import { existsSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { check, type Model } from '../../../checker/index.ts'
@@ -58,7 +58,7 @@ describe.skipIf(program === null)(`targets of Redis${program === null ? ` (${red
           ['redis-transactions', 'WATCH, MULTI, EXEC', 'prevented', anomaly],
         ] as const,
     ),
-  ] as const)('%s, %s: %s, and nothing is left', async (name, level, expected, replayed) => {
+  ] as const)('%s at level %s is %s and removes its directory', async (name, level, expected, replayed) => {
     const { verdict, where } = await run(name, replayed, { level })
     expect(verdict).toBe(expected)
     const [, folder = ''] = /in (\S+)$/.exec(where) ?? []
@@ -66,7 +66,7 @@ describe.skipIf(program === null)(`targets of Redis${program === null ? ` (${red
     expect(existsSync(folder)).toBe(false)
   })
 
-  describe('with a server of the user', () => {
+  describe('with --target', () => {
     let place: ServerSandbox
     let url = ''
     beforeAll(async () => {
@@ -79,7 +79,7 @@ describe.skipIf(program === null)(`targets of Redis${program === null ? ` (${red
     it.each([
       ['redis-lock', 'reproduced', twoHolders],
       ['redis-transactions', 'prevented', lostUpdate],
-    ] as const)('%s touches only keys of its own', async (name, verdict, replayed) => {
+    ] as const)('%s leaves other keys untouched', async (name, verdict, replayed) => {
       const own = await RedisConnection.open({ url })
       await own.ask('SET', 'lock', 'mine')
       expect(await run(name, replayed, { url })).toMatchObject({ verdict })
@@ -92,7 +92,7 @@ describe.skipIf(program === null)(`targets of Redis${program === null ? ` (${red
       ['redis-lock', { level: 'Redlock' }, twoHolders, 'Redlock needs five private servers'],
       ['redlock', {}, twoMasters, 'redlock crashes servers'],
       ['redis-quorum', {}, newThenOld, 'redis-quorum crashes servers'],
-    ] as const)('%s %j says what one server is not enough for', async (name, options, replayed, why) => {
+    ] as const)('%s %j is rejected because it needs private servers', async (name, options, replayed, why) => {
       await expect(run(name, replayed, { ...options, url })).rejects.toThrow(why)
     })
   })

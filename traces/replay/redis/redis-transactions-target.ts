@@ -1,5 +1,5 @@
 /** The `redis-transactions` target, which replays traces of the `transactions` model. */
-import { openInWorkplace, refuseToKeep, type Target } from '../target.ts'
+import { openInSandbox, refuseToKeep, type Target } from '../target.ts'
 import { transactionsPlan } from '../transactions/plan.ts'
 import { describeKeys, keysOf, redisFor, redisProgram, redisRemedy } from './redis-server.ts'
 import { RedisTransactions, transactionLevels } from './redis-transactions.ts'
@@ -13,11 +13,11 @@ export const redisTransactionsTarget: Target = {
   missing: () => (redisProgram() === null ? redisRemedy : null),
   plan: transactionsPlan,
   open: (options) =>
-    openInWorkplace('redis-transactions', options, async ({ workplace, name }) => {
+    openInSandbox('redis-transactions', options, async ({ sandbox, name }) => {
       refuseToKeep('redis-transactions', options)
       const { keep = false } = options
       const level = transactionLevels.find((one) => one === options.level) ?? transactionLevels[0]
-      const { address, warnings } = await redisFor(options, workplace)
+      const { address, warnings } = await redisFor(options, sandbox)
       return { adapter: new RedisTransactions(address, { level, root: keysOf(name), keep }), where: describeKeys(name, options), warnings }
     }),
 }

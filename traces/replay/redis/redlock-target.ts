@@ -1,5 +1,5 @@
 import { electionPlan } from '../locks/election-plan.ts'
-import { openInWorkplace, required, requirePrivate, type Target } from '../target.ts'
+import { openInSandbox, required, requirePrivate, type Target } from '../target.ts'
 import { RedisServer, redisProgram, redisRemedy } from './redis-server.ts'
 import { Redlock } from './redlock.ts'
 
@@ -20,12 +20,12 @@ export const redlockTarget: Target = {
   missing: () => (redisProgram() === null ? redisRemedy : null),
   plan: electionPlan,
   open: (options, { nodes = 5 }) =>
-    openInWorkplace('redlock', options, async ({ workplace, name }) => {
+    openInSandbox('redlock', options, async ({ sandbox, name }) => {
       const { level = usualLevel } = options
       requirePrivate(options, 'redlock crashes servers, which needs private ones')
       const program = required(redisProgram(), redisRemedy)
       const servers: RedisServer[] = []
-      while (servers.length < nodes) servers.push(await RedisServer.start(workplace(), program, settingsOf[level]))
+      while (servers.length < nodes) servers.push(await RedisServer.start(sandbox(), program, settingsOf[level]))
       return { adapter: new Redlock(servers, { level, key: name }), where: `key ${name}` }
     }),
 }

@@ -1,4 +1,4 @@
-/** Two clients that each count on a majority of real Redis servers, from the traces of the election in a cell; and what keeps it from happening. */
+/** Replays `chubby-cell` counterexamples on Redlock, in which two clients each hold a majority. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { check, type Instance, isUserError } from '../../../checker/index.ts'
 import { chubbyCell } from '../../../models/index.ts'
@@ -13,7 +13,7 @@ import { Redlock } from './redlock.ts'
 
 const program = redisProgram()
 
-/** The shortest trace with two masters. */
+/** Returns the scenario for the shortest trace with two masters. */
 function planOf({ bugs = [], constants = {} }: Pick<Instance, 'bugs' | 'constants'>): Scenario {
   const { violations } = check(chubbyCell, { bugs, properties: ['oneMaster'], constants })
   const [violation] = violations
@@ -23,7 +23,7 @@ function planOf({ bugs = [], constants = {} }: Pick<Instance, 'bugs' | 'constant
 
 describe.skipIf(program === null)(`Redlock${program === null ? ` (${redisRemedy})` : ''}`, () => {
   let place: ServerSandbox
-  /** Those that forget, and those that write what they are told to a file before they answer. */
+  /** Servers without persistence. Those in `durable` sync every write to disk. */
   let forgetful: readonly RedisServer[] = []
   let durable: readonly RedisServer[] = []
   let runs = 0
@@ -46,15 +46,15 @@ describe.skipIf(program === null)(`Redlock${program === null ? ` (${redisRemedy}
   for (const replicas of [3, 5]) {
     const scenario = planOf({ bugs: ['promise-forgotten'], constants: { replicas } })
 
-    it(`one of ${replicas} servers that forgets makes two majorities`, { repeats }, async () => {
+    it(`a crash of one of ${replicas} servers without persistence causes two holders`, { repeats }, async () => {
       expect(await run(scenario, forgetful)).toMatchObject(both)
     })
 
-    it(`one of ${replicas} servers that crashes and has kept its keys does not`, { repeats }, async () => {
+    it(`a crash of one of ${replicas} servers with persistence does not cause two holders`, { repeats }, async () => {
       expect(await run(scenario, durable)).toMatchObject({ verdict: 'prevented', reason: 'client 1: asks server 2: refused' })
     })
 
-    it(`without the crash, there is one majority of ${replicas}`, { repeats }, async () => {
+    it(`only one client gets a majority of ${replicas} servers if none crashes`, { repeats }, async () => {
       const steps = scenario.steps.filter(({ step }) => step.kind !== 'crash' && step.kind !== 'restart')
       expect(await run({ ...scenario, steps }, forgetful)).toMatchObject({
         verdict: 'prevented',
@@ -67,18 +67,18 @@ describe.skipIf(program === null)(`Redlock${program === null ? ` (${redisRemedy}
     chubbyCell.instances?.find(({ expect: expected, bugs = [] }) => expected === 'oneMaster' && bugs.length === 0) ?? {},
   )
 
-  it('the lease ends early at a server whose clock is further ahead than clients reckon with, files or not', { repeats }, async () => {
+  it('excessive clock drift causes two holders, with or without persistence', { repeats }, async () => {
     expect(await run(drifting, forgetful)).toMatchObject(both)
     expect(await run(drifting, durable)).toMatchObject(both)
   })
 
   const late = planOf({ bugs: ['lease-from-receipt'] })
 
-  it('a client that counts its lease from the answer holds it too long', { repeats }, async () => {
+  it('measuring the lease from receipt of the reply causes two holders', { repeats }, async () => {
     expect(await run(late, forgetful)).toMatchObject(both)
   })
 
-  it('refuses a trace whose candidate crashes, and other properties', () => {
+  it('rejects other properties and traces in which a candidate crashes', () => {
     const { violations } = check(chubbyCell, { bugs: ['promise-forgotten'], properties: ['oneMaster'], constants: { candidates: 3 } })
     const [violation] = violations
     if (violation === undefined) throw new Error('there is at most one master')

@@ -1,4 +1,4 @@
-/** The targets of Redis where only Valkey is installed. */
+/** Runs the Redis targets with only Valkey in the PATH. */
 import { dirname } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { chubby, chubbyCell, dynamo, transactions } from '../../../models/index.ts'

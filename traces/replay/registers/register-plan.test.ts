@@ -16,8 +16,8 @@ function planOf(property: string, options: CheckOptions): Scenario {
   return registerPlan(replay(raftClients, traceOf(property, options)))
 }
 
-describe('the plan of a trace of clients of Raft', () => {
-  it('cuts off whom no message reaches, and holds acknowledgements until the model delivers them', () => {
+describe('registerPlan', () => {
+  it('partitions servers that exchange no messages, and holds acknowledgements until the model delivers them', () => {
     const { steps } = planOf('linearizable', { constants: { reads: 'local', isElected: true } })
     expect(steps.map(({ of, text }) => `${of} ${text}`)).toEqual([
       '0 2: is cut off',
@@ -29,7 +29,7 @@ describe('the plan of a trace of clients of Raft', () => {
     ])
   })
 
-  it('elects the server that the model elects, and reads where the model answers', () => {
+  it('elects the same leader as the model, and reads from the server that answers in the model', () => {
     const { steps } = planOf('linearizable', { bugs: ['stale-read-from-deposed-leader'] })
     expect(steps.map(({ text }) => text)).toEqual([
       '0: is cut off',
@@ -43,7 +43,7 @@ describe('the plan of a trace of clients of Raft', () => {
     expect(steps.at(-1)?.allowed).toEqual([{ kind: 'ok', value: { read: null } }])
   })
 
-  it('is refused where a step cannot be taken on real servers, and where a property is of their insides', () => {
+  it('rejects unsupported steps and properties that clients cannot observe', () => {
     expect(() => planOf('linearizable', { bugs: ['duplicated-command-on-retry'] })).toThrow('cannot be taken on real servers: askAgain')
     const trace = traceOf('linearizable', { constants: { reads: 'local', isElected: true } })
     const replayed = replay(raftClients, trace)

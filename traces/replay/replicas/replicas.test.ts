@@ -1,4 +1,4 @@
-/** Traces of the models of replicated data on yjs, and on replicas of our own that make each of the known mistakes. */
+/** Replays CRDT counterexamples on Yjs, and on test replicas that implement each of the model's bugs. */
 import { describe, expect, it } from 'vitest'
 import { check } from '../../../checker/index.ts'
 import { growOnlyCounter, lastWriterWinsRegister } from '../../../models/index.ts'
@@ -25,7 +25,7 @@ const run = async (library: ReplicatedData, bug: string, constants: Record<strin
 
 const told = ({ verdict, reason }: RealRun): string => `${verdict}: ${reason}`
 
-describe.skipIf(!hasYjs())(`yjs (where it is missing, ${yjsRemedy})`, () => {
+describe.skipIf(!hasYjs())(`yjs (if it is missing, ${yjsRemedy})`, () => {
   it.each([
     ['ties-unbroken', '1 → 0: 2: shows 2'],
     ['last-message-wins', '0 → 1: 1: shows 2'],
@@ -36,30 +36,30 @@ describe.skipIf(!hasYjs())(`yjs (where it is missing, ${yjsRemedy})`, () => {
     expect(await run(yjs(), bug)).toBe(`prevented: ${seen}`)
   })
 
-  it('loses an increment where all replicas increment the same entry', async () => {
+  it('loses an increment if all replicas increment the same entry', async () => {
     expect(await run(yjs('one entry'), 'one-entry')).toBe('reproduced: at the end, the replicas count 1 and 1 of 2 increments')
   })
 })
 
-describe('replicas that make a known mistake', () => {
+describe('replicas with an injected bug', () => {
   it.each([
     ['ties-unbroken', 'at the end, the replicas show 1 and 2'],
     ['last-message-wins', 'at the end, the replicas show 2 and 1'],
     ['clock-not-advanced', 'at the end, the replicas show 2 again, which a later write had replaced'],
     ['merge-by-sum', 'a replica counted 3 of 2 increments'],
     ['one-entry', 'at the end, the replicas count 1 and 1 of 2 increments'],
-  ])('reproduce it: %s', async (bug, seen) => {
+  ])('reproduce the counterexample for %s', async (bug, seen) => {
     expect(await run(wrong(bug), bug)).toBe(`reproduced: ${seen}`)
     expect(await run(wrong('none'), bug)).toMatch(/^prevented/)
   })
 
-  it('reproduce it with partitions and copies, too', async () => {
+  it('reproduce a counterexample with partitions and duplicates enabled', async () => {
     expect(await run(wrong('ties-unbroken'), 'ties-unbroken', { partitions: 1, duplicates: 1 })).toMatch(/^reproduced/)
   })
 })
 
-describe('the judgement', () => {
-  it('finds nothing where every promise is kept', () => {
+describe('checkReplicas', () => {
+  it('finds no violation in a correct history', () => {
     const history = [
       { index: 0, process: 'replica 0', type: 'ok', f: 'write', value: 1 },
       { index: 1, process: 'replica 1', type: 'ok', f: 'read', value: 1 },
@@ -71,7 +71,7 @@ describe('the judgement', () => {
   })
 })
 
-/** The register and the counter as the models have them, with one of their mistakes. */
+/** Returns a register and counter that follow the models, with one bug enabled. */
 function wrong(bug: string): ReplicatedData {
   interface Told {
     readonly version: Version
@@ -96,8 +96,8 @@ function wrong(bug: string): ReplicatedData {
       value: () => version[2],
       count: () => counts.reduce((sum, count) => sum + count, 0),
       tell: () => new TextEncoder().encode(JSON.stringify({ version, counts })),
-      hear: (told) => {
-        const other = JSON.parse(new TextDecoder().decode(told)) as Told
+      hear: (update) => {
+        const other = JSON.parse(new TextDecoder().decode(update)) as Told
         if (bug !== 'clock-not-advanced') clock = Math.max(clock, other.version[0])
         if (wins(other.version)) version = other.version
         counts = counts.map((count, i) => {

@@ -77,6 +77,7 @@ export function serverName(id: number): string {
   return `server ${id}`
 }
 
-/** Return the names of the facts that hold a server's role and its writes. */
+/** Returns the name of the fact that holds a server's role. */
 export const roleName = (server: string): string => `${server}: role`
+/** Returns the name of the fact that lists a server's writes. */
 export const hasName = (server: string): string => `${server}: has`

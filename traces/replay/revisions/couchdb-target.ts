@@ -1,5 +1,5 @@
 /** The `couchdb` target, which replays traces of the `revision-tree` model. */
-import { openInWorkplace, refuseToKeep, required, requirePrivate, type Target } from '../target.ts'
+import { openInSandbox, refuseToKeep, required, requirePrivate, type Target } from '../target.ts'
 import { CouchServer, couchdbProgram, couchdbRemedy } from './couchdb.ts'
 import { CouchReplicas, couchdbLevels } from './couchdb-replicas.ts'
 import { revisionsPlan } from './revisions-plan.ts'
@@ -12,11 +12,11 @@ export const couchdbTarget: Target = {
   missing: () => (couchdbProgram() === null ? couchdbRemedy : null),
   plan: revisionsPlan,
   open: (options, { nodes = 2 }) =>
-    openInWorkplace('couchdb', options, async ({ workplace }) => {
+    openInSandbox('couchdb', options, async ({ sandbox }) => {
       refuseToKeep('couchdb', options)
       requirePrivate(options, 'couchdb runs as a private server')
       const level = couchdbLevels.find((one) => one === options.level) ?? couchdbLevels[0]
-      const server = await CouchServer.start(workplace(), required(couchdbProgram(), couchdbRemedy))
+      const server = await CouchServer.start(sandbox(), required(couchdbProgram(), couchdbRemedy))
       return { adapter: new CouchReplicas(server, nodes, level), where: `${nodes} databases` }
     }),
 }

@@ -1,4 +1,4 @@
-/** What becomes of updates in CouchDB whose clients do not look at revisions, and that its replicas agree. */
+/** Replays lost-update and replica disagreement traces on CouchDB. */
 import { delimiter, dirname } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { revisionTree } from '../../../models/index.ts'
@@ -31,7 +31,7 @@ describe.skipIf(program === null)(`CouchDB${program === null ? ` (skipped: ${add
     expect([verdict, reason]).toEqual([expected, expect.stringMatching(why)])
   })
 
-  it('takes every walk of the model', async () => {
+  it('conforms on random walks of the model', async () => {
     const { verdict, runs } = await fuzz(revisionTree, couchdbTarget, { runs: 10 })
     expect([verdict, runs.conforming]).toEqual(['conforms', 10])
   })

@@ -115,10 +115,10 @@ export class PrivateServer {
   readonly #log: string
   #hasEnded = false
 
-  constructor(options: ServerOptions, workplace: Pick<ServerSandbox, 'folder'>) {
-    const { name, command, args, folder = workplace.folder, env = {}, owner = null } = options
+  constructor(options: ServerOptions, sandbox: Pick<ServerSandbox, 'folder'>) {
+    const { name, command, args, folder = sandbox.folder, env = {}, owner = null } = options
     this.#options = options
-    this.#log = join(workplace.folder, `${name}.log`)
+    this.#log = join(sandbox.folder, `${name}.log`)
     const log = openSync(this.#log, 'a')
     this.#child = spawn('/bin/sh', ['-c', held, 'sh', command, ...args], {
       cwd: folder,

@@ -12,7 +12,7 @@ afterEach(async () => {
   for (const close of closing.splice(0)) await close()
 })
 
-function workplace(): ServerSandbox {
+function makeSandbox(): ServerSandbox {
   const made = new ServerSandbox('test')
   closing.push(() => made.close())
   return made
@@ -38,43 +38,48 @@ const canConnect = (port: number) => () =>
     }).on('error', () => resolve(false))
   })
 
-describe('a workplace', () => {
+describe('ServerSandbox', () => {
   it('starts a server, waits until it is ready, and leaves nothing behind', async () => {
-    const place = new ServerSandbox('test')
-    const port = await place.freePort()
+    const sandbox = new ServerSandbox('test')
+    const port = await sandbox.freePort()
     const options = { name: 'echo', command: process.execPath, args: ['-e', listening(port)], isReady: canConnect(port) }
-    const server = await place.start(options)
+    const server = await sandbox.start(options)
     expect(await canConnect(port)()).toBe(true)
-    await place.close()
-    expect([isAlive(server.pid), existsSync(place.folder)]).toEqual([false, false])
+    await sandbox.close()
+    expect([isAlive(server.pid), existsSync(sandbox.folder)]).toEqual([false, false])
   })
 
-  it('hands out no port that another one has handed out, though nobody listens on it yet', async () => {
+  it('never hands out a port that another sandbox has reserved', async () => {
     const ports = new Set<number>()
-    for (const place of [workplace(), workplace()]) for (let i = 0; i < 300; i++) ports.add(await place.freePort())
+    for (const sandbox of [makeSandbox(), makeSandbox()]) for (let i = 0; i < 300; i++) ports.add(await sandbox.freePort())
     expect(ports.size).toBe(600)
   })
 
-  it('says what a server said that ends instead, without the stack of its error', async () => {
-    const place = workplace()
+  it('reports the output of a server that exits during startup, without stack frames', async () => {
+    const sandbox = makeSandbox()
     const script = 'console.log("no such database" + "\\n\\tat Main.run(Main.java:1)".repeat(9)); process.exit(1)'
     const options = { name: 'broken', command: process.execPath, args: ['-e', script] }
-    const start = place.start({ ...options, isReady: () => Promise.resolve(false) })
+    const start = sandbox.start({ ...options, isReady: () => Promise.resolve(false) })
     await expect(start).rejects.toThrow(new ServerError('broken exited during startup: no such database'))
   })
 
-  it('says so where a program is not there, and where a server is not ready in time', async () => {
-    const place = workplace()
+  it('reports a missing executable and a startup timeout', async () => {
+    const sandbox = makeSandbox()
     const isReady = () => Promise.resolve(false)
-    await expect(place.start({ name: 'none', command: '/no/such/program', args: [], isReady })).rejects.toThrow('none exited')
+    await expect(sandbox.start({ name: 'none', command: '/no/such/program', args: [], isReady })).rejects.toThrow('none exited')
     const slow = { name: 'slow', command: process.execPath, args: ['-e', 'setTimeout(() => {}, 60000)'], isReady, readyWithinMs: 50 }
-    await expect(place.start(slow)).rejects.toThrow('slow was not ready after 0.05 s')
+    await expect(sandbox.start(slow)).rejects.toThrow('slow was not ready after 0.05 s')
   })
 
-  it('pauses a server and lets it go on', async () => {
-    const place = workplace()
-    const port = await place.freePort()
-    const server = await place.start({ name: 'echo', command: process.execPath, args: ['-e', listening(port)], isReady: canConnect(port) })
+  it('pauses and resumes a server', async () => {
+    const sandbox = makeSandbox()
+    const port = await sandbox.freePort()
+    const server = await sandbox.start({
+      name: 'echo',
+      command: process.execPath,
+      args: ['-e', listening(port)],
+      isReady: canConnect(port),
+    })
     const socket = connect(port, '127.0.0.1')
     let heard = ''
     socket.on('data', (chunk) => {
@@ -89,16 +94,16 @@ describe('a workplace', () => {
     socket.destroy()
   })
 
-  it('is cleared when its process is killed', async () => {
-    const place = workplace()
-    const script = join(place.folder, 'run.mts')
+  it('cleans up if its owning process is killed', async () => {
+    const sandbox = makeSandbox()
+    const script = join(sandbox.folder, 'run.mts')
     const module = join(import.meta.dirname, 'server-sandbox.ts')
     writeFileSync(
       script,
       `import { ServerSandbox } from ${JSON.stringify(module)}
-const place = new ServerSandbox('killed')
-const server = await place.start({ name: 'sleeper', command: process.execPath, args: ['-e', 'setTimeout(() => {}, 60000)'], isReady: async () => true })
-console.log(JSON.stringify([server.pid, place.folder]))
+const sandbox = new ServerSandbox('killed')
+const server = await sandbox.start({ name: 'sleeper', command: process.execPath, args: ['-e', 'setTimeout(() => {}, 60000)'], isReady: async () => true })
+console.log(JSON.stringify([server.pid, sandbox.folder]))
 setTimeout(() => {}, 60000)`,
     )
     const run = spawn(process.execPath, ['--import', 'tsx', script], { stdio: ['ignore', 'pipe', 'inherit'] })
@@ -110,7 +115,7 @@ setTimeout(() => {}, 60000)`,
   })
 })
 
-describe('a link', () => {
+describe('Link', () => {
   async function pair() {
     const received: string[] = []
     let other: Socket | undefined
@@ -138,7 +143,7 @@ describe('a link', () => {
     return { link, port, socket, received, heard, answer: (text: string) => other?.write(text), isReset: () => isReset }
   }
 
-  it('passes what goes there and back', async () => {
+  it('passes data in both directions', async () => {
     const { link, socket, received, heard, answer } = await pair()
     socket.write('a')
     await until(() => received.join('') === 'a')
@@ -147,7 +152,7 @@ describe('a link', () => {
     expect(link.passed).toEqual({ there: 1, back: 1 })
   })
 
-  it('holds one direction until it is released, in order', async () => {
+  it('holds data in one direction and releases it in order', async () => {
     const { link, socket, received, heard, answer } = await pair()
     link.set('there', 'hold')
     socket.write('a')
@@ -161,7 +166,7 @@ describe('a link', () => {
     expect(link.held.there).toBe(0)
   })
 
-  it('drops what goes on while it does, and what it had held', async () => {
+  it('discards both new and held data in drop mode', async () => {
     const { link, socket, received } = await pair()
     link.set('there', 'hold')
     socket.write('a')
@@ -174,7 +179,7 @@ describe('a link', () => {
     await until(() => received.join('') === 'c')
   })
 
-  it('leaves nothing open where it is closed at the moment in which a connection ends', async () => {
+  it('leaks no socket if it is closed while a connection is ending', async () => {
     const open = (): number => process.getActiveResourcesInfo().filter((name) => name === 'TCPSocketWrap').length
     const before = open()
     const { link, port, socket } = await pair()
@@ -192,7 +197,7 @@ describe('a link', () => {
     await until(() => open() <= before)
   })
 
-  it('that is cut resets its connections and refuses others until it is mended', async () => {
+  it('resets connections when cut and refuses new ones until healed', async () => {
     const { link, port, isReset } = await pair()
     link.cut()
     await until(isReset)

@@ -1,6 +1,6 @@
 /**
- * Traces of the model of transactions on real databases: for each anomaly, the shortest trace under each control that lets it through,
- * taken step by step at every level. What comes of it is held against the table of Hermitage, as it was published.
+ * Replays the shortest traces of each isolation anomaly on real databases at every level, and compares the results with Hermitage's
+ * published table.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { snapshotLevels } from '../innodb/innodb-place.ts'
@@ -21,7 +21,7 @@ function plansOfSnapshots(workload: string): readonly Scenario[] {
   return controls.flatMap((control) => tracesOf({ workload, control, judge: 'serializable' }, 'isolated'))
 }
 
-/** By level, what became of each of the ten. */
+/** Measures which anomalies occur at each level. */
 async function survey(database: RunningDatabase, levels: readonly string[]): Promise<Readonly<Record<string, readonly Happens[]>>> {
   const rows: [string, Happens[]][] = []
   for (const level of levels) {
@@ -35,7 +35,7 @@ async function survey(database: RunningDatabase, levels: readonly string[]): Pro
   return Object.fromEntries(rows)
 }
 
-/** Whether one of the plans is reproduced; one that is not has been kept from it by another value, a lock or an error. */
+/** Tests whether any of the scenarios is reproduced. */
 async function happens(database: RunningDatabase, level: string, some: readonly Scenario[]): Promise<boolean> {
   for (const plan of some) if ((await runOf(database, level, plan)).verdict === 'reproduced') return true
   return false
@@ -47,7 +47,7 @@ async function runOf(database: RunningDatabase, level: string, plan: Scenario): 
   return run
 }
 
-/** What came of the shortest traces of a workload: reproduced, or else how the server kept it from happening. */
+/** Returns, for each level, `reproduced` or the way in which the server prevented the scenarios. */
 async function outcomes(database: RunningDatabase, levels: readonly string[], shortest: readonly Scenario[]): Promise<readonly string[]> {
   const cells: string[] = []
   for (const level of levels) {
@@ -60,7 +60,7 @@ async function outcomes(database: RunningDatabase, levels: readonly string[], sh
   return cells
 }
 
-/** Cells in which two surveys differ. */
+/** Lists the cells in which two surveys differ. */
 function differences(
   measured: Readonly<Record<string, readonly Happens[]>>,
   expected: Readonly<Record<string, readonly Happens[]>>,
@@ -84,8 +84,8 @@ function on(database: TestDatabase, tests: (running: () => RunningDatabase) => v
   })
 }
 
-describe('the plans', () => {
-  it.each(anomalies)('of %s are wrong by our own oracle, on a server that does what the model says', (anomaly) => {
+describe('anomaly scenarios', () => {
+  it.each(anomalies)('for %s fail the history check if every step has its expected outcome', (anomaly) => {
     const { reads = [], writes = [] } = plans.get(anomaly) ?? {}
     expect(reads.length).toBeGreaterThan(0)
     for (const plan of [...reads, ...writes]) {
@@ -104,14 +104,14 @@ describe('the plans', () => {
 
 for (const database of postgresDatabases) {
   on(database, (running) => {
-    it('happen, or do not, as Hermitage says of PostgreSQL', { repeats }, async () => {
+    it('match the Hermitage table for PostgreSQL', { repeats }, async () => {
       const measured = await survey(running(), sqlLevels)
       expect(differences(measured, published.PostgreSQL)).toEqual([])
-      // It has no read uncommitted of its own.
+      // PostgreSQL treats read uncommitted as read committed.
       expect(measured['read uncommitted']).toEqual(measured['read committed'])
     })
 
-    it('show the read-only anomaly and the long fork', { repeats }, async () => {
+    it('reproduce the read-only anomaly and the long fork only at weaker levels', { repeats }, async () => {
       const levels = ['read committed', 'repeatable read', 'serializable']
       expect(await outcomes(running(), levels, readOnlyAnomaly)).toEqual(['reproduced', 'reproduced', '40001'])
       expect(await outcomes(running(), levels, longFork)).toEqual(['reproduced', 'read otherwise', 'read otherwise'])
@@ -121,11 +121,11 @@ for (const database of postgresDatabases) {
 
 for (const database of [mariadb, mysql]) {
   on(database, (running) => {
-    it('happen, or do not, as Hermitage says of InnoDB', { repeats }, async () => {
+    it('match the Hermitage table for InnoDB', { repeats }, async () => {
       expect(differences(await survey(running(), sqlLevels), published.InnoDB)).toEqual([])
     })
 
-    it('show the read-only anomaly and the long fork', { repeats }, async () => {
+    it('reproduce the read-only anomaly and the long fork only at weaker levels', { repeats }, async () => {
       const levels = ['read committed', 'repeatable read', 'serializable']
       expect(await outcomes(running(), levels, readOnlyAnomaly)).toEqual(['reproduced', 'reproduced', 'blocked'])
       expect(await outcomes(running(), levels, longFork)).toEqual(['reproduced', 'read otherwise', 'blocked'])
@@ -134,7 +134,7 @@ for (const database of [mariadb, mysql]) {
 }
 
 on(mariadb, (running) => {
-  it('do not lose updates where writes over newer values are detected', { repeats }, async () => {
+  it('do not lose updates with innodb_snapshot_isolation', { repeats }, async () => {
     const { 'repeatable read': row = [] } = published.InnoDB
     const { ON: level } = snapshotLevels
     expect(differences(await survey(running(), [level]), { [level]: row })).toEqual([

@@ -1,4 +1,4 @@
-/** What databases do when transactions wait for each other: deadlocks, and statements that have waited for too long. */
+/** Tests deadlocks and lock timeouts on real databases. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { type RealRun, replayOn } from '../replayer.ts'
 import type { PlannedStep, Scenario } from '../scenario.ts'
@@ -13,7 +13,7 @@ const [deadlock] = tracesOf(crossing, 'noWaitCircle') as [Scenario]
 const blocked = { control: 'snapshot-first-updater-wins', workload: 'blocked-write', deadlocks: 'timeout' }
 const [halfCommitted] = tracesOf(blocked, 'isolated', 'timeout-aborts-statement-only') as [Scenario]
 
-/** The same requests, where the second transaction asks in the order of the first one. */
+/** The deadlock scenario, changed so that both transactions lock in the same order. */
 const inOrder: Scenario = { ...deadlock, steps: deadlock.steps.map(swappedForSecond) }
 
 function swappedForSecond(planned: PlannedStep): PlannedStep {
@@ -26,14 +26,14 @@ function swappedForSecond(planned: PlannedStep): PlannedStep {
 const run = async (database: RunningDatabase, level: string, scenario: Scenario): Promise<RealRun> =>
   replayOn(new SqlTransactions(await database.place(), level), scenario)
 
-/** What the server said to those whom it refused something. */
+/** Returns all error codes in a run. */
 function codesOf({ steps }: RealRun): readonly string[] {
   const all = steps.flatMap(({ outcome, completed }) => [outcome, ...completed.map((one) => one.outcome)])
   return all.flatMap((outcome) => (outcome.kind === 'error' ? [outcome.code] : []))
 }
 
-describe('in the model', () => {
-  it('locks that are taken in one order never make a deadlock, and timeouts that abort transactions leave no half of them', () => {
+describe('the transactions model', () => {
+  it('has no deadlock with ordered locking, and no partial commit if timeouts abort the transaction', () => {
     expect(tracesOf({ ...crossing, workload: 'ordered-updates' }, 'noWaitCircle')).toEqual([])
     expect(tracesOf(blocked, 'isolated')).toEqual([])
   })
@@ -49,20 +49,20 @@ for (const database of [...postgresDatabases, mariadb, mysql, ...innodbWithRollb
     })
     afterAll(() => running?.close())
 
-    it.each(sqlLevels)('that are taken in opposite orders make a deadlock at %s, with one victim', { repeats }, async (level) => {
+    it.each(sqlLevels)('deadlock with one victim at %s if taken in opposite orders', { repeats }, async (level) => {
       const found = await run(running, level, deadlock)
       expect(found).toMatchObject({ verdict: 'reproduced', reason: expect.stringMatching(/^deadlock: T[12] aborted, T[12] committed$/) })
       expect(codesOf(found)).toEqual(isPostgres ? ['40P01', '25P02'] : ['1213'])
     })
 
-    it('that are taken in the same order make none', { repeats }, async () => {
+    it('do not deadlock if taken in the same order', { repeats }, async () => {
       const found = await run(running, 'read committed', inOrder)
       expect(found.verdict).toBe('prevented')
       expect(found.reason).toMatch(/^T2: update x: waits for /)
       expect(codesOf(found)).toEqual([])
     })
 
-    it(`that are not to be had in time ${endsWhole ? 'end a transaction as a whole' : 'leave half a transaction'}`, {
+    it(`that time out abort ${endsWhole ? 'the whole transaction' : 'only the statement'}`, {
       repeats,
     }, async () => {
       const found = await run(running, 'repeatable read', halfCommitted)
@@ -72,7 +72,7 @@ for (const database of [...postgresDatabases, mariadb, mysql, ...innodbWithRollb
         return
       }
       expect(codesOf(found)).toEqual(['1205'])
-      // The client is told that it has committed.
+      // COMMIT succeeds in both cases.
       if (endsWhole) expect(found).toMatchObject({ verdict: 'prevented', reason: 'T2: commit: x: committed is 0, but 2 in the model' })
       else expect(found).toMatchObject({ verdict: 'reproduced', reason: expect.stringMatching(/^serializable violated: fractured-read/) })
     })

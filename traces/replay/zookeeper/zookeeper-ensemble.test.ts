@@ -22,14 +22,14 @@ beforeEach(() => {
 it.each([
   ['new', 'lib/zookeeper-3.9.3.jar'],
   ['old', 'zookeeper-3.4.14.jar'],
-])('a ZooKeeper that was unpacked is found by ZOOKEEPER_HOME: %s', (name, jar) => {
+])('finds an unpacked release in ZOOKEEPER_HOME with the %s layout', (name, jar) => {
   const home = join(folder, name)
   make(join(home, jar))
   vi.stubEnv('ZOOKEEPER_HOME', home)
   expect(zookeeperPrograms()).toEqual({ java, classPath: `${home}/conf:${home}/*:${home}/lib/*` })
 })
 
-it('a folder without one is not taken for it, and nothing else is taken instead', () => {
+it('returns null if the home directory has no release, without falling back to the system package', () => {
   make(join(folder, 'client/zookeeper-client.jar'))
   expect(zookeeperPrograms(join(folder, 'client'))).toBeNull()
   expect(zookeeperPrograms(join(folder, 'none'))).toBeNull()

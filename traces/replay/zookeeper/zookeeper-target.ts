@@ -6,7 +6,7 @@ import { lockPlan } from '../locks/lock-plan.ts'
 import { RegisterAdapter } from '../registers/register-adapter.ts'
 import { nameOf, registerPlan } from '../registers/register-plan.ts'
 import type { Scenario } from '../scenario.ts'
-import { levelFor, type OpenTarget, openInWorkplace, required, requirePrivate, type Target, type TargetOptions } from '../target.ts'
+import { levelFor, type OpenTarget, openInSandbox, required, requirePrivate, type Target, type TargetOptions } from '../target.ts'
 import { ZookeeperEnsemble, zookeeperPrograms, zookeeperRemedy } from './zookeeper-ensemble.ts'
 import { ZookeeperLock } from './zookeeper-lock.ts'
 import { ZookeeperRegister } from './zookeeper-register.ts'
@@ -43,9 +43,9 @@ async function openEnsemble(options: TargetOptions, scenario: Scenario, { model,
   const reads = isLock ? readLevels[0] : levelFor(model, readLevels, options)
   requirePrivate(options, 'zookeeper: this trace controls servers or sessions, which needs private ones')
   const actors = Array.from({ length: constants['clients'] as number }, (_, i) => nameOf(i))
-  return openInWorkplace('zookeeper', options, async ({ workplace, name, closingToo }) => {
+  return openInSandbox('zookeeper', options, async ({ sandbox, name, closeLater }) => {
     const servers = required(zookeeperPrograms(), zookeeperRemedy)
-    const ensemble = closingToo(await ZookeeperEnsemble.start(workplace(), servers, scenario.nodes ?? 3))
+    const ensemble = closeLater(await ZookeeperEnsemble.start(sandbox(), servers, scenario.nodes ?? 3))
     const path = `/${name}`
     const adapter = isLock
       ? new LockAdapter(new ZookeeperLock(ensemble.ports, { level, isFenced: level === 'fenced', root: `${path}/`, keep }))

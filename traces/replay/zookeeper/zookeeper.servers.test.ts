@@ -1,4 +1,4 @@
-/** Traces of clients of a replicated register and of locks that end with a session on three ZooKeeper servers; and what keeps them from happening. */
+/** Replays register and lock traces on three ZooKeeper servers, with and without the settings that prevent them. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { raftClients } from '../../../models/index.ts'
 import type { RealStep } from '../adapter.ts'
@@ -47,7 +47,7 @@ describe.skipIf(programs === null)(`three ZooKeeper servers${programs === null ?
     })
   })
 
-  it.each(stale)('after a sync, it waits instead (%s)', { repeats }, async (_, plan) => {
+  it.each(stale)('a read after sync blocks instead of returning stale data (%s)', { repeats }, async (_, plan) => {
     expect(await run(plan, 'after sync')).toMatchObject({
       verdict: 'prevented',
       reason: expect.stringMatching(/read at .: waits for the leader$/),
@@ -62,7 +62,7 @@ describe.skipIf(programs === null)(`three ZooKeeper servers${programs === null ?
   const settled = ['1: catches up', { kind: 'settle', node: '1' }, { kind: 'ok' }] as const
   const linearizable: Scenario['judge'] = (history) => judgeRegister(history, 'linearizable')
 
-  it('a follower is stale while it hears nothing of its leader, and a sync waits until it does', { repeats }, async () => {
+  it("a follower is stale while its leader's messages are held, and sync blocks until they arrive", { repeats }, async () => {
     const steps = (first: ReturnType<typeof reads>) => [
       ...[writes('A', 0, 1), settled, link('hold'), writes('A', 0, 2)],
       ...[first, link('pass'), settled, reads('C', 1, 2)],
@@ -76,7 +76,7 @@ describe.skipIf(programs === null)(`three ZooKeeper servers${programs === null ?
     })
   })
 
-  it('a follower that is cut off answers no reads at all', { repeats }, async () => {
+  it('a partitioned follower serves no reads', { repeats }, async () => {
     const [, plan] = stale[0] as (typeof stale)[number]
     const steps = [
       ...plan.steps.slice(0, -1),
@@ -88,7 +88,7 @@ describe.skipIf(programs === null)(`three ZooKeeper servers${programs === null ?
     })
   })
 
-  it('is not asked to elect another leader', () => {
+  it('rejects a trace that elects a different leader', () => {
     const deposed = traceOf(raftClients, 'linearizable', { bugs: ['stale-read-from-deposed-leader'] })
     expect(() => zookeeperRegisterPlan(deposed)).toThrow('ZooKeeper chooses its own leader, but this trace elects server 1')
   })
@@ -102,27 +102,27 @@ describe.skipIf(programs === null)(`three ZooKeeper servers${programs === null ?
     )
   }
 
-  it.each(lateHolders)('the owner of an ephemeral node acts after its session and the next owner (%s)', { repeats }, async (_, plan) => {
+  it.each(lateHolders)('an unfenced former owner of an ephemeral node writes after its successor (%s)', { repeats }, async (_, plan) => {
     expect(await hold(plan, 'unfenced')).toMatchObject({
       verdict: 'reproduced',
       reason: expect.stringMatching(/^fenced-lock violated: .* as holder 2, then for client \d as holder 1$/),
     })
   })
 
-  it.each(lateHolders)('a resource that compares the zxids of creation refuses the former owner (%s)', { repeats }, async (_, plan) => {
+  it.each(lateHolders)('a resource that compares creation zxids rejects the former owner (%s)', { repeats }, async (_, plan) => {
     expect(await hold(plan, 'fenced')).toMatchObject({
       verdict: 'prevented',
       reason: expect.stringMatching(/act: error FENCED: the lock was created at zxid \d+, and one at \d+ has acted since$/),
     })
   })
 
-  it('without the end of the session, the lock keeps the second client out', { repeats }, async () => {
+  it('the lock excludes the second client if the session does not expire', { repeats }, async () => {
     const [, plan] = lateHolders[0] as (typeof lateHolders)[number]
     const steps = plan.steps.filter(({ step }) => step.kind !== 'expire')
     expect(await hold({ ...plan, steps }, 'unfenced')).toMatchObject({ verdict: 'prevented' })
   })
 
-  it('ends a session that another connection has taken over, which its owner learns when it asks', { repeats }, async () => {
+  it('closing a session from another connection deletes its ephemeral nodes and fails its later requests', { repeats }, async () => {
     const [first = 0, second = 0] = ensemble.ports
     runs += 1
     const path = `/run${runs}`

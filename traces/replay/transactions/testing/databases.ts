@@ -66,9 +66,9 @@ function postgresDatabase(name: string, programs: PostgresPrograms | null, remed
     name,
     missing: programs === null ? remedy : null,
     start: () =>
-      started('postgres-test', async (workplace) => {
-        const { port } = await startPostgres(workplace, programs as PostgresPrograms)
-        return (place) => postgresPlace(() => connectToPostgres(port), place)
+      started('postgres-test', async (sandbox) => {
+        const { port } = await startPostgres(sandbox, programs as PostgresPrograms)
+        return (schema) => postgresPlace(() => connectToPostgres(port), schema)
       }),
   }
 }
@@ -78,24 +78,24 @@ function innodbDatabase(name: string, programs: InnodbPrograms | null, remedy: s
     name,
     missing: programs === null ? remedy : null,
     start: () =>
-      started('innodb-test', async (workplace) => {
-        const { port } = await startInnodb(workplace, programs as InnodbPrograms, options)
-        return async (place) => innodbPlace(() => innodbSessions(() => connectToInnodb({ port }), privateTimeoutMs), name, place)
+      started('innodb-test', async (sandbox) => {
+        const { port } = await startInnodb(sandbox, programs as InnodbPrograms, options)
+        return async (schema) => innodbPlace(() => innodbSessions(() => connectToInnodb({ port }), privateTimeoutMs), name, schema)
       }),
   }
 }
 
 async function started(
   name: string,
-  start: (workplace: ServerSandbox) => Promise<(place: string) => Promise<SqlPlace>>,
+  start: (sandbox: ServerSandbox) => Promise<(schema: string) => Promise<SqlPlace>>,
 ): Promise<RunningDatabase> {
-  const workplace = new ServerSandbox(name)
+  const sandbox = new ServerSandbox(name)
   let places = 0
   try {
-    const open = await start(workplace)
-    return { place: () => open(`place_${places++}`), close: () => workplace.close() }
+    const open = await start(sandbox)
+    return { place: () => open(`place_${places++}`), close: () => sandbox.close() }
   } catch (error) {
-    await workplace.close()
+    await sandbox.close()
     throw error
   }
 }
