@@ -4,6 +4,8 @@
  */
 
 import type { Json } from '../../core/json.ts'
+import { IdentityAudit } from '../interpreter/identity-audit.ts'
+import type { ProgramAction } from '../language/actions.ts'
 import { Combinations } from '../language/combinations.ts'
 import { initialValues, type Program } from '../language/program.ts'
 import type { StateObject } from '../language/state.ts'
@@ -36,9 +38,12 @@ export class Machine {
   readonly memoizes: boolean
   readonly #lookups: Lookup[] = []
   readonly #shape: SpreadShape
+  /** `null` without `checkPurity`, which permits extra calls, and for a TLA+ specification, whose values have no identity. */
+  readonly #audit: IdentityAudit | null
 
   constructor(given: Program, { checkPurity, memoize }: MachineOptions) {
     this.given = given
+    this.#audit = checkPurity && given.tlc === null ? new IdentityAudit(given) : null
     this.#shape = spread(given.shape)
     const { symmetry } = given
     const program = {
@@ -60,6 +65,7 @@ export class Machine {
     })
     const tracker = new Tracker(this.values, probes)
     this.memo = { trie: new Trie(), front: new Trie(), probes, tracker, checkPurity, hasCatch: hasCatch(given), runs: 0 }
+    tracker.sharing.record(given.shape.slots.map(({ slot }) => (slot.kind === 'cell' ? slot.alternatives : null)))
     this.actions = new ActionTable(this, memoize)
     this.successors = new Successors(this, this.actions, memoize, (trie) => this.lookup(trie))
   }
@@ -78,6 +84,7 @@ export class Machine {
   initialStates(reserve?: (bytes: number) => void): Combinations<number> {
     const { initially, shape } = this.program
     const values = shape.slots.map((slot, at) => initialValues(this.program, slot).map((value) => this.values.intern(at, value)))
+    this.#auditInitial()
     const test = initially && this.predicate('initially', () => initially(this.view) === true)
     const vector = new Int32Array(this.slots)
     const accepts = (state: readonly number[], read: number[]): boolean => {
@@ -88,6 +95,27 @@ export class Machine {
       return isAccepted
     }
     return new Combinations({ values, accepts, ...(reserve !== undefined && { reserve }) })
+  }
+
+  auditStep(state: Int32Array, action: ProgramAction, each: Json | undefined): boolean {
+    if (!this.#audit?.hasBudget(this.memo.runs)) return false
+    const record = this.record(state)
+    this.#audit.checkStep(
+      this.given.shape.slots.map(({ name }) => record[name] as Json),
+      action,
+      each,
+    )
+    return true
+  }
+
+  /** Audits a few combinations of initial values: the first alternative of every slot, then the second, and so on. */
+  #auditInitial(): void {
+    if (this.#audit === null) return
+    const values = this.given.shape.slots.map((slot) => initialValues(this.given, slot))
+    if (values.some(({ length }) => length === 0)) return
+    const count = values.reduce((most, { length }) => Math.max(most, length), 0)
+    for (let i = 0; i < Math.min(count, auditedInitialMax) && this.#audit.hasBudget(0); i++)
+      this.#audit.checkInitial(values.map((all) => all[i % all.length] as Json))
   }
 
   /** What the slots of the model hold in a state, by their names. */
@@ -131,6 +159,8 @@ export class Machine {
     if (this.values.needsMoreBits()) for (const lookup of this.#lookups) lookup.adapt()
   }
 }
+
+const auditedInitialMax = 4
 
 function hasCatch({ model: { spec }, actions }: Program): boolean {
   const functions = [spec.actions, spec.properties, ...actions.flatMap(({ when, then }) => [when, then])]

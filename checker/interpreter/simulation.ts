@@ -76,7 +76,35 @@ interface Arguments {
 /** A completed effect, or the elements that it can choose next. */
 type EffectResult = { readonly after: State; readonly effects: readonly Effect[] } | { readonly offered: readonly Json[] }
 
+/** Makes cells keep references to objects, for the identity audit. The values of cells are then neither validated nor frozen. */
+export interface ReferenceHooks {
+  /** Whether functions receive this object itself instead of a copy. */
+  isShared(value: object): boolean
+  /** Returns the value that a cell holds after a frozen object is assigned to it. */
+  assign(value: object): unknown
+  /** Called with the value of a cell whenever a function reads it. */
+  onAccess(value: unknown): void
+  /** Called before each call of a model function. */
+  onCall(): void
+}
+
+export interface Interpreter extends Simulation {
+  /** Returns the transitions of one action for one element of its `each`. */
+  transitionsOf(state: State, action: ProgramAction, each: Json | undefined): Transition[]
+}
+
+/**
+ * Creates an interpreter that runs a program one step at a time.
+ *
+ * @example
+ * const { initialStates, transitions } = simulation(program(model))
+ * const firstSteps = initialStates().flatMap(transitions)
+ */
 export function simulation(program: Program): Simulation {
+  return createInterpreter(program)
+}
+
+export function createInterpreter(program: Program, references?: ReferenceHooks): Interpreter {
   const { shape } = program
   const { slots } = shape
   const { name: model } = program.model
@@ -104,11 +132,12 @@ export function simulation(program: Program): Simulation {
     return Array.isArray(result) && isCollection(kind) ? [...result].map(intern) : result
   }
   const copyOf = (at: State, slot: number, isFrozen: boolean): unknown =>
-    copyValue(at[slot] as Json, isFrozen, (part, path) => places.set(part, { slot, path }))
+    copyValue(at[slot] as Json, isFrozen, (part, path) => places.set(part, { slot, path }), references?.isShared)
   const reading = (at: State, values: unknown[] = []): SlotAccess => ({
     get: (slot) => {
       reads.add(slot)
       values[slot] ??= copyOf(at, slot, true)
+      references?.onAccess(values[slot])
       return values[slot]
     },
     set: (slot) => {
@@ -126,12 +155,15 @@ export function simulation(program: Program): Simulation {
   const writing = (at: State, draft: Map<number, unknown>, effects: Effect[]): SlotAccess => ({
     get: (slot) => {
       if (!draft.has(slot)) draft.set(slot, copyOf(at, slot, false))
+      references?.onAccess(draft.get(slot))
       return draft.get(slot)
     },
     set: (slot, value) => {
       // A cell that is assigned a constant gets a copy, which the effect may change.
       const isConstant = typeof value === 'object' && value !== null && Object.isFrozen(value) && !places.has(value)
-      draft.set(slot, isConstant ? copyOf(at.with(slot, plain(value, slots[slot]?.name, reveal)), slot, false) : value)
+      if (!isConstant) draft.set(slot, value)
+      else if (references) draft.set(slot, references.assign(value))
+      else draft.set(slot, copyOf(at.with(slot, plain(value, slots[slot]?.name, reveal)), slot, false))
     },
     operate: (slot, operation, argument) => {
       const kind = kindOf(slot)
@@ -154,6 +186,7 @@ export function simulation(program: Program): Simulation {
   /** Calls a function of the model. `run` must create its state objects itself, because it may be repeated. */
   const call = <T>(what: string, run: () => T, isSame: (one: T, other: T) => boolean = Object.is): T => {
     reads = new Set()
+    references?.onCall()
     try {
       return callModel({ isNative: true, run, rollBack: () => {}, isSame })
     } catch (error) {
@@ -164,7 +197,7 @@ export function simulation(program: Program): Simulation {
   const lookAtStep = <T>(before: State, after: State, what: string, f: (before: StateObject, after: StateObject) => T): T =>
     call(what, () => {
       const cells = (at: State): Json[] => at.map((value, slot) => (slots[slot]?.slot.kind === 'cell' ? value : null))
-      const [old, now] = copyAcrossStep(cells(before), cells(after))
+      const [old, now] = copyAcrossStep(cells(before), cells(after), references?.isShared)
       return f(...shape.buildStep(reading(before, old), reading(after, now), (slot) => sameJson(before[slot], after[slot])))
     })
   const resolve = ({ over }: ProgramAction, { values, bindings }: Arguments, access: SlotAccess): readonly unknown[] =>
@@ -198,7 +231,8 @@ export function simulation(program: Program): Simulation {
     let after = at
     const effect = (): void => {
       const returned: unknown = action.then(s, ...resolve(action, args, access))
-      after = at.map((value, slot) => (draft.has(slot) ? plain(draft.get(slot), slots[slot]?.name, reveal) : value))
+      const stored = (slot: number): Json => (references ? (draft.get(slot) as Json) : plain(draft.get(slot), slots[slot]?.name, reveal))
+      after = at.map((value, slot) => (draft.has(slot) ? stored(slot) : value))
       requireNothing(returned, s, {
         get isTouched() {
           return effects.length > 0 || !sameJson(at, after)
@@ -223,16 +257,15 @@ export function simulation(program: Program): Simulation {
   }
   const fire = (at: State, action: ProgramAction, args: Arguments, process: number | null): Transition[] =>
     isEnabled(at, action, args) ? outcomes(at, action, args, process, []) : []
+  const transitionsOf: Interpreter['transitionsOf'] = (at, action, each) =>
+    domain(at, action, each === undefined ? [] : [each]).flatMap((args) => fire(at, action, args, action.process(each)))
   const transitions = (at: State): Transition[] =>
-    program.actions.flatMap((action) =>
-      action.each.flatMap((each) =>
-        domain(at, action, each === undefined ? [] : [each]).flatMap((args) => fire(at, action, args, action.process(each))),
-      ),
-    )
+    program.actions.flatMap((action) => action.each.flatMap((each) => transitionsOf(at, action, each)))
 
   return {
     program,
     transitions,
+    transitionsOf,
     initialStates: () => {
       const accepts = (at: State, read: number[]): boolean => {
         const isAccepted = look(at, 'initially', (s) => program.initially?.(s) ?? true) === true
@@ -288,7 +321,7 @@ export function simulation(program: Program): Simulation {
         if (definition.slot === null) return sameJson(before, after) ? [] : report(lookAtStep(before, after, what, check), '')
         return slots.flatMap((flat, slot) => {
           if (flat.family !== definition.slot || sameJson(before[slot], after[slot])) return []
-          const [[old], [now]] = copyAcrossStep([before[slot] as Json], [after[slot] as Json])
+          const [[old], [now]] = copyAcrossStep([before[slot] as Json], [after[slot] as Json], references?.isShared)
           return report(
             call(what, () => check(old, now)),
             `${flat.name}: `,

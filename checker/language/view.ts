@@ -4,7 +4,7 @@
  */
 import { inspect } from 'node:util'
 import { canonicalKey } from '../../core/json.ts'
-import { fail } from './call.ts'
+import { errorWithCallers, fail, rethrow } from './call.ts'
 import { isSetHandle } from './collections.ts'
 
 // Symbol.for: a user's model file may load a second copy of this module.
@@ -58,6 +58,14 @@ export abstract class View implements ProxyHandler<object> {
 
   /** Whether the state itself determines if this object is an element of `list`, so that a search by identity has a definite answer. */
   isTracedIn(_list: View): boolean {
+    return false
+  }
+
+  /**
+   * Whether the equal elements of `list` are certainly other objects than this one, given the effects that have run so far.
+   * @param _createError builds the error to throw if a later effect invalidates the answer
+   */
+  isDistinctFromCopies(_list: View, _createError: () => Error): boolean {
     return false
   }
 
@@ -140,27 +148,29 @@ const checkedSearches = new Map<unknown, unknown>(
     ] as const
   ).map(([name, alternative]) => {
     const search = Array.prototype[name] as (this: unknown[], ...args: unknown[]) => unknown
+    const createError = (): Error =>
+      errorWithCallers(
+        'bad-operation',
+        `${name}() looks for an object that is equal to an element but not the same object; compare by value, as in ${alternative}((x) => x.id === wanted.id)`,
+      )
     function checked(this: unknown[], ...args: unknown[]): unknown {
       const found = search.apply(this, args)
-      if ((found === false || found === -1) && hasOnlyCopy(this, args[0]))
-        fail(
-          'bad-operation',
-          `${name}() looks for an object that is equal to an element but not the same object; compare by value, as in ${alternative}((x) => x.id === wanted.id)`,
-        )
+      if ((found === false || found === -1) && hasOnlyCopy(this, args[0], createError)) rethrow(createError())
       return found
     }
     return [search, checked]
   }),
 )
 
-function hasOnlyCopy(list: unknown[], wanted: unknown): boolean {
+function hasOnlyCopy(list: unknown[], wanted: unknown, createError: () => Error): boolean {
   const [view, owner] = [View.of(wanted), View.of(list)]
   if (typeof wanted !== 'object' || wanted === null || owner === undefined) return false
   // Constants are frozen when they enter a state, so an object that is not frozen has never been in one.
   if (view === undefined ? !Object.isFrozen(wanted) : view.isTracedIn(owner)) return false
   const elements = [...list]
   const key = keyIfPlain(wanted)
-  return key !== null && !elements.includes(wanted) && elements.some((element) => keyIfPlain(element) === key)
+  if (key === null || elements.includes(wanted) || !elements.some((element) => keyIfPlain(element) === key)) return false
+  return view?.isDistinctFromCopies(owner, createError) !== true
 }
 
 function keyIfPlain(value: unknown): string | null {

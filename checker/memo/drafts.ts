@@ -34,6 +34,8 @@ export interface DraftReads {
   wasPeeked(place: Place): boolean
   keys(place: Place): void
   whole(place: Place): void
+  /** See `SharingDetector.assumeUnshared`. */
+  assumeUnshared(createError: () => Error): boolean
   /** A look at a member that a value, as it is now, has not. */
   missing(place: Place, name: string, value: object): void
 }
@@ -48,6 +50,8 @@ export class Drafts {
   readonly touched: Part[] = []
   /** The number of the run. */
   run = 0
+  /** The objects that were assigned to a cell or to a part of one in this run. */
+  readonly stored: object[] = []
   readonly #terms: TermTable
 
   constructor(reads: DraftReads, terms: TermTable) {
@@ -58,6 +62,7 @@ export class Drafts {
   /** Forgets everything: another run begins. */
   clear(): void {
     this.run++
+    this.stored.length = 0
     if (this.parts.size > 0) this.parts = new Map()
     this.touched.length = 0
   }
@@ -209,6 +214,10 @@ class Part extends View {
     return this.parent === list
   }
 
+  override isDistinctFromCopies(list: View, createError: () => Error): boolean {
+    return list instanceof Part && this.drafts.reads.assumeUnshared(createError)
+  }
+
   protected read(key: string): unknown {
     const value = this.#member(key)
     if (value === undefined) this.drafts.reads.missing(this.place, key, this.copy)
@@ -258,6 +267,7 @@ class Part extends View {
     if (this.isArray && key !== 'length' && Number.isNaN(Number(key)))
       fail('not-plain-data', `assigns "${key}" of an array, which keeps only its elements; use a record for named members`)
     this.#noteAssigned(key)
+    if (typeof value === 'object' && value !== null) this.drafts.stored.push(value)
     Reflect.set(this.copy, key, this.drafts.partOf(value)?.copy ?? value)
   }
 

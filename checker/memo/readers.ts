@@ -1,7 +1,7 @@
 /** Values of cells as guards and properties see them: they read like the data behind them, every read is recorded, and nothing can be changed. */
 import { fail, outdatedText } from '../language/call.ts'
 import { View } from '../language/view.ts'
-import type { Place } from './access-path.ts'
+import { nobody, type Place } from './access-path.ts'
 
 export interface ReaderReads {
   /** The number of the current run. */
@@ -13,6 +13,8 @@ export interface ReaderReads {
   miss(place: Place, name: string, value: object): void
   /** Returns the reader for a member, on its first use in a run. */
   open(place: Place, value: object): Reader
+  /** See `SharingDetector.assumeUnshared`. */
+  assumeUnshared(createError: () => Error): boolean
   rejectWrite(reader: Reader): never
 }
 
@@ -38,6 +40,10 @@ export class Reader extends View {
 
   override isTracedIn(): boolean {
     return this.reads.isStep
+  }
+
+  override isDistinctFromCopies(list: View, createError: () => Error): boolean {
+    return list instanceof Reader && list.place.slot !== nobody && this.place.slot !== nobody && this.reads.assumeUnshared(createError)
   }
 
   protected read(key: string): unknown {

@@ -16,6 +16,7 @@ import { nobody, Place } from './access-path.ts'
 import { type DraftChange, type DraftChanges, Drafts } from './drafts.ts'
 import type { Probes, Query } from './projections.ts'
 import { Reader, type ReaderReads } from './readers.ts'
+import { SharingDetector } from './sharing.ts'
 import { StepIdentity, type StepPlaces } from './step-identity.ts'
 import type { TermTable } from './terms.ts'
 
@@ -72,6 +73,7 @@ export class Tracker implements SlotAccess {
   readonly patterns: Map<string, number> = new Map()
   /** By name, what was missing first. */
   readonly missing: Map<string, Missing>
+  readonly sharing: SharingDetector = new SharingDetector()
   readonly #values: TrackedValues
   readonly #probes: Probes
   #state: Int32Array = new Int32Array(0)
@@ -124,6 +126,7 @@ export class Tracker implements SlotAccess {
       miss: (place, name, value) => this.#miss(place, name, value),
       isStep: afterOffset !== null,
       open: (place, value) => this.#open(place, value),
+      assumeUnshared: (createError) => this.sharing.assumeUnshared(createError),
       rejectWrite: (reader) => this.#rejectWrite(reader),
     }
     this.#parts = new Drafts(
@@ -132,6 +135,7 @@ export class Tracker implements SlotAccess {
         wasPeeked: ({ peek }) => peek >= 0 && this.#seen.has(peek),
         keys: (place) => this.#look('keys', place),
         whole: (place) => this.#look('whole', place),
+        assumeUnshared: (createError) => this.sharing.assumeUnshared(createError),
         missing: (place, name, value) => this.#miss(place, name, value),
       },
       values.terms,
@@ -210,6 +214,11 @@ export class Tracker implements SlotAccess {
     return this.#assigned.size > 0 || this.#operations.length > 0 || this.#parts.isTouched
   }
 
+  /** The objects that the effect has assigned to cells or to parts of them. Valid until the next run. */
+  get storedObjects(): readonly object[] {
+    return this.#parts.stored
+  }
+
   /** Whether a value is a part of the state, or has been put into it. */
   holds(value: object): boolean {
     return this.#assigned.has(value) || this.#parts.holds(value)
@@ -271,6 +280,7 @@ export class Tracker implements SlotAccess {
   set(slot: number, value: unknown): void {
     this.#mustWrite(slot, 'assigns')
     this.#assigned.add(value)
+    if (typeof value === 'object' && value !== null) this.#parts.stored.push(value)
     const constant = this.#constantOf(value)
     this.#drafts.set(slot, constant === undefined ? value : this.#parts.adopt(constant))
   }
