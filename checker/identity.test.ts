@@ -106,7 +106,7 @@ describe('an argument is the object that was listed', () => {
     ['{ then: (s) => [...s.set].indexOf(choose(s.set)) }', ['0', '1']],
   ])('%s', (action, expected) => expect(findings(modelOf(action))).toEqual(expected))
 
-  it('even if an equal element has another place in another state', () => {
+  it('when an equal element has another index in another state', () => {
     const model = modelOf('{ over: (s) => s.list, then: (s, x) => [x.id, s.list.indexOf(x)] }', undefined, [[one, two], [two, one], [two]])
     expect(findings(model)).toEqual(['[1,0]', '[1,1]', '[2,0]', '[2,1]'])
   })
@@ -114,7 +114,7 @@ describe('an argument is the object that was listed', () => {
   it.each([
     '{ over: (s) => s.list, then: (s, x) => s.list.splice(s.list.indexOf(x), 1) }',
     '{ then: (s) => s.list.splice(s.list.indexOf(choose(s.list)), 1) }',
-  ])('and equal objects are one argument if the result is the same for each: %s', (action) => {
+  ])('equal objects count as one argument, and are rejected if the result differs between them: %s', (action) => {
     expect(check(modelOf(action, undefined, [[one, one]]), { maxViolations: 9 })).toMatchObject({ distinct: 2, generated: 2 })
     const ambiguous = modelOf(action, undefined, [[one, two, one]])
     expect(() => check(ambiguous)).toThrow(/lists equal objects.*list their indexes instead/)
@@ -181,7 +181,7 @@ describe('across a step', () => {
     expect(findings(modelOf(`{ then: (s) => void (${change}) }`, `(a, b) => String(${expression})`), 'step')).toEqual(expected)
   })
 
-  it.each(['whole', 'cell'])('the cache tells steps apart that differ only in identity, for a %s property', (kind) => {
+  it.each(['whole', 'cell'])('the cache distinguishes steps that differ only in identity, for a %s property', (kind) => {
     const model = defineModel({
       name: 'm',
       about: '',
@@ -307,7 +307,7 @@ describe('an error fails the check at its line even if the model catches it', ()
     if (!/this\./.test(code)) expect(() => check(model)).toThrow(/^\/models\/user\.js:1:\d+: /)
   })
 
-  it('even if only a late state changes an element', () => {
+  it('when the write to an element happens only in a late state', () => {
     const lists = Array.from({ length: 100 }, (_, id) => [{ id }])
     const then = compile('(s) => { try { if (s.list[0].id === 90) s.queue.shift().id++ } catch {} }')
     const base = modelOf('{ then() {} }', undefined, lists)
@@ -315,11 +315,11 @@ describe('an error fails the check at its line even if the model catches it', ()
     expect(() => check(model, { maxViolations: 999 })).toThrow(/changes an argument or an element/)
   })
 
-  it('in the interpreter too', () => {
+  it('in the interpreter as well as in the engine', () => {
     expect(() => referenceExplore(program(modelOf('{ then(s) { try { s.lsit } catch {} } }')))).toThrow(/unknown slot "lsit"/)
   })
 
-  it('but not an error of the model itself, or one after a caught choose()', () => {
+  it("except for the model's own errors and errors after a caught choose()", () => {
     expect(findings(modelOf('{ then(s) { try { throw new Error() } catch { return 1 } } }'))).toEqual(['1'])
     expect(findings(modelOf('{ then(s) { let i; try { i = choose([0, 1]) } catch {} return id(i) } }'))).toEqual(['0', '1'])
   })

@@ -39,7 +39,7 @@ type Untyped = any
 
 interface Subject {
   readonly shape: 'list' | 'record' | 'set'
-  /** Plain values that the slot has in consecutive states. */
+  /** The plain values that the slot has in consecutive states. */
   readonly values: readonly unknown[]
   readonly slot: (first: Untyped) => Slot<unknown, unknown>
   /** Finds the value in the slot. */

@@ -1,6 +1,6 @@
 /**
- * A program compiled for exploration: values are small integers, a state is a vector of them, and what the model's functions make of it is
- * remembered.
+ * A program compiled for exploration. Values are interned as small integers, a state is a vector of value IDs with one entry per slot, and
+ * the results of model functions are cached by their read sets.
  */
 
 import type { Json } from '../../core/json.ts'
@@ -27,14 +27,14 @@ export interface MachineOptions {
 
 export class Machine {
   readonly program: Program
-  /** The same with each set in one slot, as others see it. */
+  /** The program as it was passed in. In `program`, a set with known elements is spread over one slot per element; here it is one slot. */
   readonly given: Program
   readonly slots: number
   readonly values: SlotValues
   readonly memo: MemoContext
   readonly actions: ActionTable
   readonly successors: Successors
-  /** Whether what functions of the model have given is remembered. */
+  /** Whether the results of actions are cached. */
   readonly memoizes: boolean
   readonly #lookups: Lookup[] = []
   readonly #shape: SpreadShape
@@ -80,7 +80,7 @@ export class Machine {
     return tables.reduce((sum, table) => sum + table.bytes, 0)
   }
 
-  /** The initial states, which are still to be searched for. */
+  /** Returns the initial states. The result is empty until its `search` has run to completion. */
   initialStates(reserve?: (bytes: number) => void): Combinations<number> {
     const { initially, shape } = this.program
     const values = shape.slots.map((slot, at) => initialValues(this.program, slot).map((value) => this.values.intern(at, value)))
@@ -118,14 +118,14 @@ export class Machine {
       this.#audit.checkInitial(values.map((all) => all[i % all.length] as Json))
   }
 
-  /** What the slots of the model hold in a state, by their names. */
+  /** Decodes a state into the values of the model's slots, by slot name. */
   record(state: ArrayLike<number>): Record<string, Json> {
     const valueOf = (slot: number): Json => this.values.valueOf(slot, state[slot] as number)
     const { slots, own, gather } = this.#shape
     return Object.fromEntries(slots.slice(0, own).map(({ name }, slot) => [name, gather(slot, valueOf)]))
   }
 
-  /** How many values each slot or family has had. Sets that are kept element by element have no number. */
+  /** Returns the number of distinct values that each slot or family has had. Sets that are spread over several slots are omitted. */
   distinctValues(): Record<string, number> {
     const { slots, own } = this.#shape
     const sizes = this.values.sizes()
@@ -137,7 +137,7 @@ export class Machine {
     )
   }
 
-  /** A function of the state, remembered. */
+  /** Wraps a function of the state in a cache. `run` must read the state through `view`; `name` appears in errors. */
   predicate<T>(name: string, run: () => T): MemoizedFunction<T> {
     const counted = (): T => {
       this.memo.runs++
@@ -146,14 +146,14 @@ export class Machine {
     return new MemoizedFunction(this.memo, new MemoPolicy(true), `${name} of model ${this.program.model.name}`, counted, Object.is)
   }
 
-  /** Remembers something by the slots that it depends on. */
+  /** Creates a lookup table, which `adapt` resizes and `memoBytes` counts. */
   lookup(trie: Trie): Lookup {
     const made = new Lookup(trie, this.memo.probes, (slot) => this.values.sizeOf(slot))
     this.#lookups.push(made)
     return made
   }
 
-  /** Makes room for new values in everything that is indexed by values. */
+  /** Resizes the tables that are indexed by value IDs. Call it when `values.fresh` is set. */
   adapt(): void {
     this.values.fresh = false
     if (this.values.needsMoreBits()) for (const lookup of this.#lookups) lookup.adapt()
@@ -162,6 +162,7 @@ export class Machine {
 
 const auditedInitialMax = 4
 
+/** Whether the source text of the model's actions or properties contains a `catch`. Helper functions defined elsewhere are not visible. */
 function hasCatch({ model: { spec }, actions }: Program): boolean {
   const functions = [spec.actions, spec.properties, ...actions.flatMap(({ when, then }) => [when, then])]
   return functions.some((source) => /\bcatch\s*[({]/.test(String(source)))

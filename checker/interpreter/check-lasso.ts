@@ -1,6 +1,6 @@
 /**
- * Judges a lasso by the definitions, on plain states: does its loop close, is it fair, and does it break the property? It
- * shares nothing with the search that finds lassos, whose results are thereby verified.
+ * Verifies a lasso on plain states, directly from the definitions: the loop must close, be fair and violate the property. This code is
+ * independent of the liveness search, so it serves as a check of that search's results.
  *
  * Source of the definitions: Lamport, Specifying Systems, 2002, chapter 8.
  */
@@ -11,16 +11,16 @@ import { isLiveness, type LivenessProperty } from '../language/properties.ts'
 import type { TraceStep } from '../language/trace.ts'
 import type { Finding, Simulation, State } from './simulation.ts'
 
-/** An execution that repeats its end. */
+/** A finite prefix followed by a loop that repeats forever. */
 export interface LassoRun {
-  /** One more than there are steps. */
+  /** Has one more entry than `steps`. */
   readonly states: readonly State[]
   readonly steps: readonly Pick<TraceStep, 'action' | 'args'>[]
-  /** The steps before the loop; as many as there are where the execution stops. */
+  /** The number of steps before the loop. Equals `steps.length` if the execution stutters in its last state. */
   readonly loop: number
 }
 
-/** What is wrong with a lasso, or why nothing is: what it claims is then not so, or not for ever. */
+/** Returns the violation that a lasso demonstrates, or the reason why it is not a valid counterexample. */
 export function judgeLasso(sim: Simulation, property: string, run: LassoRun): Finding | { readonly refused: string } {
   const definition = sim.program.properties.get(property)
   if (definition === undefined || !isLiveness(definition)) return { refused: `${property} is not a liveness property` }
@@ -36,7 +36,7 @@ function same(a: State | undefined, b: State | undefined): boolean {
   return a !== undefined && b !== undefined && sameJson(a, b)
 }
 
-/** What is fair and a lasso passes over, in words; null: nothing. */
+/** Describes a fairness condition that the lasso violates, or returns `null` if the lasso is fair. */
 export function fairnessViolation(sim: Simulation, { states, steps, loop }: LassoRun): string | null {
   const inLoop = states.slice(loop, Math.max(loop + 1, states.length - 1))
   const taken = new Set(
@@ -68,7 +68,7 @@ export function fairnessViolation(sim: Simulation, { states, steps, loop }: Lass
   return other === undefined ? null : `${other.name} allows other steps for some time only`
 }
 
-/** The units of which a state enables a step, each once. */
+/** Returns the distinct fairness units that are enabled in a state. A condition's own `enabled` overrides the transitions. */
 function enabledIn(sim: Simulation, state: State): Iterable<FairUnit> {
   const told = sim.program.fairSteps.filter(({ enabled }) => enabled !== null)
   const units = sim.transitions(state).flatMap((step) => (same(step.after, state) ? [] : unitsOf(sim, step, state, step.after)))
@@ -90,7 +90,7 @@ function unitsOf(sim: Simulation, { action, args }: Pick<TraceStep, 'action' | '
   ]
 }
 
-/** How the property is broken, in words, or `null` if it is not. */
+/** Describes how the lasso violates the property, or returns `null` if it satisfies it. */
 function broken(
   sim: Simulation,
   property: string,

@@ -55,7 +55,7 @@ const model: Model = defineModel({
 })
 const first = (of: Simulation): State => of.initialStates()[0] as State
 
-/** What the model's own functions see of its state. */
+/** The state as the model's functions receive it. */
 interface Seen {
   n: number
   readonly rec: { readonly a: { x: number } }
@@ -63,8 +63,8 @@ interface Seen {
   readonly inbox: Iterable<{ readonly k: number }> & { readonly size: number }
 }
 
-describe('an initial state', () => {
-  it('is found by its values among more than could be listed', () => {
+describe('initialStateOf', () => {
+  it('finds an initial state by its values when there are too many to enumerate', () => {
     const many = defineModel({
       name: 'many',
       about: '',
@@ -114,7 +114,7 @@ describe('a simulation', () => {
     expect(all[2]).toMatchObject({ effects: [], after: first(plainly) })
   })
 
-  it('changes no state that it was given', () => {
+  it('does not mutate the state passed to take()', () => {
     const before = first(plainly)
     const copy = structuredClone(before)
     const sent = plainly.take(before, { action: 'send', args: [1] })
@@ -127,7 +127,7 @@ describe('a simulation', () => {
     expect(received.effects.map(({ kind }) => kind)).toEqual(['take', 'take', 'write'])
   })
 
-  it('shows a state as the model sees it, beside others, and lets nobody change it', () => {
+  it('provides independent, read-only views of several states', () => {
     const before = first(plainly)
     const [sent] = plainly.transitions(before)
     const [old, now] = [before, sent?.after ?? []].map((state) => plainly.view(state)) as unknown as [Seen, Seen]
@@ -141,7 +141,7 @@ describe('a simulation', () => {
     }).toThrow('only `then` may change the state')
   })
 
-  it('says why a step is refused', () => {
+  it('returns the reason when a step is not possible', () => {
     const at = first(plainly)
     expect(plainly.take(at, { action: 'fly', args: [] })).toEqual({ refused: 'unknown action fly' })
     expect(plainly.take(at, { action: 'send', args: [5] })).toMatchObject({ refused: expect.stringContaining('send') })
@@ -149,7 +149,7 @@ describe('a simulation', () => {
     expect(plainly.take(at, { action: 'nothing', args: [1] })).toMatchObject({ refused: expect.stringContaining('nothing') })
   })
 
-  it('judges states, steps, ends and the boundary', () => {
+  it('evaluates state properties, step properties and the boundary', () => {
     const state = (x: number, list: number[], node: [number, number]): State => [0, { a: { x }, list }, ...node, [], [], []]
     expect(plainly.judge(state(2, [1], [1, 1]))).toEqual(
       [
@@ -165,7 +165,7 @@ describe('a simulation', () => {
     expect([plainly.inside(state(2, [], [0, 0])), plainly.inside(state(3, [], [0, 0]))]).toEqual([true, false])
   })
 
-  it('tells of a deadlock', () => {
+  it('reports a deadlock unless done is true', () => {
     const stuck = defineModel({
       name: 'm',
       about: '',
@@ -179,7 +179,7 @@ describe('a simulation', () => {
     expect(of.judge([1])).toEqual([])
   })
 
-  it('names what throws and what may only look', () => {
+  it('names the action in errors from a throw, a write in a guard and non-plain data', () => {
     const wrong = (then: (s: { n: unknown }) => void, when: (s: { n: unknown }) => boolean): (() => unknown) => {
       const of = simulation(
         program(
@@ -221,7 +221,7 @@ describe('a simulation', () => {
     ).toThrow(/n.*action go.*\.a is a Map|action go.*n\.a is a Map/)
   })
 
-  it('sees a property in the same way as the engine where it returns neither true, false nor a string', () => {
+  it('rejects a property that returns neither a boolean nor a string, as the engine does', () => {
     const wrong = defineModel({
       name: 'm',
       about: '',
@@ -235,12 +235,11 @@ describe('a simulation', () => {
   })
 })
 
-/** Whether two parts of a state are one object must not matter: states are data. */
-describe('what a simulation observes', () => {
+describe('observe', () => {
   const of = simulation(program(model))
   const [at = []] = of.initialStates()
 
-  it('is what a function says of a state, and the slots that it asked for, each once, in order', () => {
+  it("returns the function's result and the distinct slots it read, in order", () => {
     const slot = (name: string): number => of.program.shape.slots.findIndex((flat) => flat.name === name)
     type Seen = { readonly n: number; readonly node: readonly number[]; readonly seen: { readonly size: number } }
     const { result, reads } = of.observe(at, 'it', (s) => {
@@ -253,7 +252,7 @@ describe('what a simulation observes', () => {
     expect(of.observe(at, 'it', (s) => s['n']).reads).toEqual([slot('n')])
   })
 
-  it('changes nothing, and errors name it', () => {
+  it('rejects a write and names the function in the error', () => {
     expect(() =>
       of.observe(at, 'the guard', (s) => {
         s['n'] = 5
@@ -287,11 +286,11 @@ describe('object identity:', () => {
     properties: (on) => ({ end: on.always((s) => s.step < 2 || JSON.stringify(s.v)) }),
   })
 
-  it('a change of one of two places that hold one object leaves the other as it is, in the engine', () => {
+  it('in the engine, changing one of two aliases in a later step leaves the other unchanged', () => {
     expect(check(sharing).violations[0]?.message).toBe('{"a":{"x":2},"b":{"x":1}}')
   })
 
-  it('a change of one of two places that hold one object leaves the other as it is, in the simulation', () => {
+  it('in the interpreter, changing one of two aliases in a later step leaves the other unchanged', () => {
     const of = simulation(program(sharing))
     let at = first(of)
     for (const action of ['share', 'change']) {

@@ -1,6 +1,6 @@
 /**
- * A model run one step at a time on plain states, for traces, explorers and tests. It shares nothing with the engine:
- * cells are ordinary objects, nothing is cached, and every function of the model runs each time.
+ * The interpreter: runs a model one step at a time on plain states, for traces, explorers and tests. It is independent of the engine's
+ * caches: cells are ordinary objects, and every model function runs on each call.
  */
 import { uniqBy } from '../../core/collections.ts'
 import { UserError } from '../../core/errors.ts'
@@ -24,16 +24,18 @@ import { View } from '../language/view.ts'
 /** One value per slot, in the order of `Program.shape.slots`. */
 export type State = readonly Json[]
 
+/** One change made by a transition: a write to a cell, or an operation on an accumulator. */
 export type Effect =
   | { readonly kind: 'write'; readonly slot: number; readonly before: Json; readonly after: Json }
   | { readonly kind: 'send' | 'take' | 'operate'; readonly slot: number; readonly operation: string; readonly argument: Json }
 
 export interface Transition extends TraceStep {
   readonly after: State
-  /** Changed cells, and accumulator operations in the order in which the action did them. */
+  /** The accumulator operations in call order, followed by the writes to cells that changed. */
   readonly effects: readonly Effect[]
 }
 
+/** A violated property, or a `sometimes` property that a state satisfies. */
 export interface Finding {
   readonly property: string
   readonly kind: PropertyKind
@@ -44,25 +46,27 @@ export interface Finding {
 export interface Simulation {
   readonly program: Program
   initialStates(): State[]
-  /** Every transition out of a state, boundary ignored, in the model's order. */
+  /** Returns every transition from a state in the model's order, including those that leave the boundary. */
   transitions(state: State): Transition[]
-  /** The transition that a step asks for, or why there is none. */
+  /** Returns the transition with this action and these arguments, or the reason why there is none. */
   take(state: State, step: Pick<TraceStep, 'action' | 'args'>): Transition | { readonly refused: string }
-  /** Violated `always` properties, witnessed `sometimes` ones, and a deadlock if the model says where it may stop. */
+  /** Returns the violated `always` properties, the satisfied `sometimes` properties, and a deadlock if the model defines `done`. */
   judge(state: State): Finding[]
-  /** Violated `step` properties. */
+  /** Returns the violated `step` properties. */
   judgeStep(before: State, after: State): Finding[]
-  /** Whether a state satisfies a part of a liveness property; the property is named in errors. */
+  /** Evaluates a state predicate of a liveness property. `property` appears in errors. */
   test(state: State, property: string, part: LivenessProperty['check']): boolean
-  /** Whether a step satisfies a liveness property. */
+  /** Evaluates a step predicate of a liveness property or fairness condition. `property` appears in errors. */
   testStep(before: State, after: State, property: string, test: NonNullable<LivenessProperty['step']>): boolean
-  /** A state as the model's own functions see it. */
+  /** Returns the read-only state object that model functions receive. */
   view(state: State): Readonly<Record<string, unknown>>
-  /** Runs a function on a state as the model sees it, and tells which slots it asked for, in order. Errors name `what`. */
+  /**
+   * Calls a function on the state object, and returns its result and the slots it read, in order of first read. `what` appears in errors.
+   */
   observe<T>(state: State, what: string, look: (s: StateObject) => T): { readonly result: T; readonly reads: readonly number[] }
-  /** Whether the boundary lets this state be part of the space. */
+  /** Whether a state satisfies the program's `boundary`. */
   inside(state: State): boolean
-  /** Slot name to value. */
+  /** Returns the values of a state by slot name. */
   record(state: State): Record<string, Json>
 }
 
@@ -109,9 +113,9 @@ export function createInterpreter(program: Program, references?: ReferenceHooks)
   const { slots } = shape
   const { name: model } = program.model
   let reads = new Set<number>()
-  /** By canonical key. An element is the same object in every collection that contains it. */
+  /** Interned elements by canonical key. An element is the same object in every collection that contains it. */
   const elements = new Map<string, Json>()
-  /** The objects that were copied from cells. */
+  /** The cell and path that each copied object came from. */
   const places = new WeakMap<object, CellPath>()
 
   const kindOf = (slot: number): AccumulatorKind => {
@@ -243,7 +247,7 @@ export function createInterpreter(program: Program, references?: ReferenceHooks)
     const offered = withChoices(chosen, 0, effect, reveal)?.map((element, i) => plain(element, `choose(...)[${i}]`, reveal))
     return offered === undefined ? { after, effects } : { offered: uniqBy(offered, (element) => canonicalKey(element)) }
   }
-  /** One transition for each combination of choices that the effect can make after `chosen`. */
+  /** Returns one transition for each sequence of choices that the effect can make after `chosen`. */
   const outcomes = (at: State, action: ProgramAction, args: Arguments, process: number | null, chosen: readonly Json[]): Transition[] => {
     const outcome = call(`action ${action.name}`, () => runEffect(at, action, args, chosen), isSameOutcome)
     if ('offered' in outcome) return outcome.offered.flatMap((element) => outcomes(at, action, args, process, [...chosen, element]))
@@ -341,7 +345,7 @@ export function createInterpreter(program: Program, references?: ReferenceHooks)
   }
 }
 
-/** The initial state with these values, by the names of their slots; `null`: there is none. The others, which may be many, are not combined. */
+/** Returns the initial state with these values by slot name, or `null` if there is none. Does not enumerate the initial states. */
 export function initialStateOf({ program, observe }: Simulation, values: Readonly<Record<string, Json>>): State | null {
   const { slots } = program.shape
   const state: Json[] = []

@@ -21,7 +21,10 @@ export interface ArgumentBinding {
   resolve(cell: (slot: number) => unknown): unknown
 }
 
-/** @param locate returns the position of an object that is a part of a cell, and `undefined` for any other */
+/**
+ * Records how to rebuild an element of `over`, so that parts of cells in it resolve to the objects of a later call.
+ * @param locate returns the position of an object that is a part of a cell, and `undefined` for any other
+ */
 export function bindArgument(element: unknown, locate: (value: object) => CellPath | undefined, reveal: Reveal): ArgumentBinding {
   const place = typeof element === 'object' && element !== null ? locate(element) : undefined
   if (place !== undefined) {
@@ -46,7 +49,7 @@ export function bindArgument(element: unknown, locate: (value: object) => CellPa
   }
 }
 
-/** `value` must not contain itself. */
+/** Whether a value is or contains a part of a cell. `value` must not be circular. */
 export function containsPart(value: unknown, locate: (value: object) => CellPath | undefined): boolean {
   if (typeof value !== 'object' || value === null) return false
   return locate(value) !== undefined || Object.values(value).some((member) => containsPart(member, locate))
@@ -85,7 +88,7 @@ function isDeeplyFrozen(value: unknown): boolean {
   )
 }
 
-/** By the `over` function of an action, an error whose stack shows where the action is defined. */
+/** Maps the `over` function of an action to an error whose stack shows where the action is defined. */
 const definitions = new WeakMap<object, Error>()
 
 export function recordDefinition(over: object): void {

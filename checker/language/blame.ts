@@ -1,15 +1,15 @@
-/** Says where in a model an error comes from. */
+/** Adds the name and source location of the responsible model function to errors. */
 import { isUserError, thrownText, UserError } from '../../core/errors.ts'
 import { modelPlace } from './source-location.ts'
 
 /**
- * As `blame`, for an error that a function of the model ended with: its file, line and column come first.
- * @param missing tells what the function asked for in vain, which may be why something is undefined
+ * Like `blame`, but also prefixes the file, line and column in the model, and appends a hint for common mistakes.
+ * @param missing describes a missing member that the function read, which may explain an `undefined`
  */
 export function blameModel(error: unknown, where: string, missing: () => string | undefined = () => undefined): Error {
   const blamed = blame(error, where)
   if (!isUserError(blamed)) return blamed
-  // Constants are wrong where they are given, not where the model refuses them.
+  // A bad constant is the caller's mistake, so the model's line would mislead.
   const place = blamed.code === 'bad-constant' ? '' : modelPlace(error)
   const why = /\b(undefined|NaN)\b|is not (a function|iterable)/.test(blamed.message)
     ? missing()
@@ -19,7 +19,7 @@ export function blameModel(error: unknown, where: string, missing: () => string 
   return new UserError(blamed.code, `${place && `${place}: `}${blamed.message}${why === undefined ? '' : `; ${why}`}`)
 }
 
-/** The model's own exception as one line that names the function; our errors get the place in front. */
+/** Converts an error into a `UserError` that names the function `where`. Only the first line of the model's own exception is kept. */
 export function blame(error: unknown, where: string): Error {
   if (isUserError(error)) {
     const placed =

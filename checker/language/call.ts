@@ -12,7 +12,9 @@ export interface ModelCall {
   /** Whether sets are native `Set` objects, which cost a read of the whole slot, instead of lazy proxies. */
   isNative: boolean
   needsNative: boolean
-  /** Set once control flow of ours has interrupted the function. If the model catches that and continues, its later errors do not count. */
+  /**
+   * Set once the checker has interrupted the function by throwing. If the model catches that and continues, its later errors are ignored.
+   */
   isAborted: boolean
   /** The first error that was thrown into the function. */
   failure: { readonly error: unknown } | null
@@ -51,6 +53,7 @@ const shared = globalThis as { [key]?: Calls }
 shared[key] ??= { current: null, version: 0 }
 export const calls: Calls = shared[key]
 
+/** Calls a model function, repeating it as described above, and returns its result. Calls may be nested. */
 export function callModel<T>(host: CallHost<T>): T {
   const outer = calls.current
   const call: ModelCall = {

@@ -6,7 +6,7 @@ import { choose } from './choices.ts'
 import type { Model } from './model.ts'
 import { bag, cell, cells, ids, set } from './slots.ts'
 
-/** Two players each guess a side, and then how often, up to the number of sides that were guessed before. */
+/** Two players each choose a side, and then a number up to the count of distinct sides chosen so far. */
 const guessing = defineModel({
   name: 'guessing',
   about: '',
@@ -28,7 +28,7 @@ const guessing = defineModel({
 })
 
 describe('an effect that chooses', () => {
-  it('has an outcome for each way to do so, in the order in which they are offered', () => {
+  it('has one outcome per sequence of choices, in the order of the candidates', () => {
     const sim = simulation(program(guessing))
     const [start] = sim.initialStates() as [State]
     const steps = sim.transitions(start).map(({ args }) => args)
@@ -47,7 +47,7 @@ describe('an effect that chooses', () => {
     ])
   })
 
-  it('does what an action does that has all choices as its arguments', () => {
+  it('is equivalent to an action that lists all choices in over', () => {
     const model = (isChosen: boolean): Model =>
       defineModel({
         name: 'drawing',
@@ -84,7 +84,7 @@ describe('an effect that chooses', () => {
     for (const memoize of [true, false]) expect(counts({ memoize }, true)).toEqual(counts({ memoize }, false))
   })
 
-  it('is no step where there is nothing to choose from', () => {
+  it('produces no step when there are no candidates', () => {
     const none = defineModel({
       name: 'none',
       about: '',
@@ -112,7 +112,7 @@ describe('choose', () => {
       properties: (on) => ({ zero: on.always((s) => s.n === 0) }),
     })
 
-  it('is refused outside of effects', () => {
+  it('is rejected outside an effect', () => {
     expect(() =>
       check(
         choosing(
@@ -124,7 +124,7 @@ describe('choose', () => {
     expect(() => choose([1])).toThrow('works in `then` only')
   })
 
-  it('is refused for ever, and of what is no plain data', () => {
+  it('rejects an endless loop of choices and candidates that are not plain data', () => {
     const forEver = choosing(
       () => true,
       () => {

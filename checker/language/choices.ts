@@ -1,6 +1,6 @@
 /**
- * Several outcomes of one effect: `choose` picks an element, and the checker tries each. What was picked so far is given to the effect when it
- * runs; where it asks for more, it is stopped, and runs again with each element that it could have picked.
+ * Nondeterministic effects. An effect runs with a list of choices already made. When it calls `choose` beyond the end of that list, it is
+ * aborted, and the caller runs it again for each candidate.
  */
 import { canonicalKey, type Reveal, revealed } from '../../core/json.ts'
 import { ambiguityText, sortKeys } from './arguments.ts'
@@ -9,29 +9,31 @@ import { membersOf } from './collection-views.ts'
 import { domainOf } from './collections.ts'
 
 interface Run {
-  /** The arguments of the step, of which the last were picked. */
+  /** The arguments of the step. The trailing ones are the choices already made. */
   readonly args: readonly unknown[]
-  /** The first of them that was not asked for yet. */
+  /** The index in `args` of the next choice to return. */
   next: number
-  /** What it could pick next. */
+  /** The candidates of the `choose` call that aborted the effect, or `null`. */
   offered: readonly unknown[] | null
   readonly reveal: Reveal | undefined
 }
 
-/** More than anybody means: a loop that never ends picks for ever. */
+/** The limit on choices per step, which stops an endless loop. */
 const choicesMax = 100
 
 // Symbol.for: a user's model file may load a second copy of this module.
 const key: unique symbol = Symbol.for('counterpoint.choosing') as never
 const shared = globalThis as { [key]?: { run: Run | null } }
 shared[key] ??= { run: null }
-/** The effect that runs now. */
+/** Holds the effect that is currently running. */
 const running = shared[key]
 
 /**
- * Picks an element, in `then` only. Each is an outcome of its own; equal ones are one. With nothing to pick from, there is no step.
+ * Chooses an element nondeterministically: the checker explores one step for each. Equal elements count once, and an empty list produces no
+ * step. Allowed only in `then`.
  *
- * @example then: (s, i) => { s.guess[i] = choose(['heads', 'tails']) }
+ * @example
+ * then: (s, i) => { s.guess[i] = choose(['heads', 'tails']) }
  */
 export function choose<const T>(from: Iterable<T>): T {
   const { run } = running
@@ -58,12 +60,12 @@ function findChosen(from: Iterable<unknown>, chosen: unknown, reveal: Reveal | u
   return pickAmongEqual(equal, () => ambiguity)
 }
 
-/** Ends an effect that cannot go on before something is picked for it. */
+/** Thrown to abort an effect that needs a further choice. */
 const stopped = new Error('choose(...) stops `then` to try each element; let this pass')
 
 /**
- * Runs an effect for which the arguments from the one numbered `first` on were picked.
- * @returns what it could pick next; `null`: it came to its end
+ * Runs an effect, answering its `choose` calls with `args` from index `first` on.
+ * @returns the candidates of the next choice, or `null` if the effect completed
  */
 export function withChoices(args: readonly unknown[], first: number, effect: () => void, reveal?: Reveal): readonly unknown[] | null {
   const outer = running.run

@@ -13,7 +13,7 @@ describe.each<[AccumulatorKind, (elements: readonly Json[]) => Json]>([
   [setKind, (elements) => set(elements).initial()],
   [inboxKind, (elements) => set(elements).initial()],
 ])('a $name', ({ operations, queries, concerns }, valueOf) => {
-  it('answers a query as before after an operation on an element that does not concern it', () => {
+  it('keeps the result of a query after an operation that concerns() reports as irrelevant', () => {
     let unconcerned = 0
     fc.assert(
       fc.property(fc.array(element), element, element, field, (elements, changed, asked, pattern) => {

@@ -4,7 +4,7 @@ import { Combinations } from './combinations.ts'
 
 type Test = (at: (slot: number) => number) => boolean
 
-/** What is found of slots with so many values each, and how often the test ran. */
+/** Searches slots with the given numbers of values. Returns the accepted states and the number of calls of the predicate. */
 function found(sizes: readonly number[], test: Test): { readonly states: readonly number[][]; readonly runs: number } {
   let runs = 0
   const accepts = (state: readonly number[], read: number[]): boolean => {
@@ -26,8 +26,8 @@ function all(sizes: readonly number[]): number[][] {
   )
 }
 
-describe('the combinations that a test accepts', () => {
-  it('are all accepted where there is no room for more', () => {
+describe('Combinations', () => {
+  it('holds only accepted combinations after an allocation fails', () => {
     const reserve = (): void => {
       throw new Error('no room')
     }
@@ -41,7 +41,7 @@ describe('the combinations that a test accepts', () => {
     expect([...combinations].every(([first]) => first === 1)).toBe(true)
   })
 
-  it('are those of all combinations, in the same order, whatever the test reads first', () => {
+  it('equals the filtered Cartesian product, in the same order, for any read order of the predicate', () => {
     const slots = 5
     const parts = fc.array(fc.record({ slot: fc.nat(slots - 1), least: fc.nat(2), ends: fc.boolean() }), { maxLength: 6 })
     fc.assert(
@@ -57,7 +57,7 @@ describe('the combinations that a test accepts', () => {
     )
   })
 
-  it('are found without trying the others, forwards and backwards', () => {
+  it('prunes rejected combinations when the predicate reads slots forwards or backwards', () => {
     const slots = [...Array(30).keys()]
     for (const order of [slots, slots.toReversed()]) {
       const { states, runs } = found(

@@ -1,27 +1,27 @@
 /**
- * The combinations of the slots' initial values that `initially` accepts. It is asked about one combination at a time, and says which slots
- * its answer depends on: all combinations that agree on these share the answer. So the values of a slot are tried only after it was
- * read, and few of very many combinations are found quickly.
+ * Enumerates the combinations of initial values that `initially` accepts. The predicate reports which slots it read, and all combinations
+ * that agree on those slots share its result. The search therefore backtracks only over slots that were read, and finds a few accepted
+ * combinations quickly even in a huge product.
  *
  * Source: Boyapati, Khurshid & Marinov, Korat: automated testing based on Java predicates, ISSTA 2002.
  */
 import { extended } from '../../core/growing-array.ts'
 
 export interface CombinationOptions<T> {
-  /** What each slot may start with. */
+  /** The possible initial values of each slot. */
   readonly values: readonly (readonly T[])[]
-  /** Appends to `read` the slots that the answer depends on; the state is valid during the call only. */
+  /** The predicate. Appends the slots that it reads to `read`. `state` is valid only during the call. */
   readonly accepts: (state: readonly T[], read: number[]) => boolean
-  /** To be told before an allocation. */
+  /** Called before each allocation; may throw to enforce a memory limit. */
   readonly reserve?: (bytes: number) => void
 }
 
 export class Combinations<T> implements Iterable<T[]> {
   length = 0
   readonly #options: CombinationOptions<T>
-  /** Slots with more than one value. The others take no room. */
+  /** The slots with more than one value. Only these are stored. */
   readonly #varied: readonly number[]
-  /** Per combination and varied slot, the number of its value. */
+  /** One row per combination, with the index of the value of each varied slot. */
   #data: Int32Array = new Int32Array(64)
   #isSorted = true
 
@@ -30,13 +30,16 @@ export class Combinations<T> implements Iterable<T[]> {
     this.#varied = [...options.values.keys()].filter((slot) => this.#countOf(slot) > 1)
   }
 
-  /** Finds them, pausing after every combination that was tried. They are in order when it ends, that of the last slot changing fastest. */
+  /** Runs the search, yielding after each combination that it tries. At the end, the combinations are in lexicographic order. */
   *search(): Generator<void, void, void> {
     const { values, accepts } = this.#options
     if (values.some(({ length }) => length === 0)) return
     const chosen = new Int32Array(values.length)
     const state = values.map((all) => all[0] as T)
-    /** Takes the next combination of these slots. Returns how many of them have not begun again, 0 after the last combination. */
+    /**
+     * Advances these slots like an odometer. Returns the number of leading slots that did not wrap around, which is 0 after the last
+     * combination.
+     */
     const advance = (slots: readonly number[]): number => {
       for (let i = slots.length - 1; i >= 0; i--) {
         const slot = slots[i] as number
@@ -47,7 +50,7 @@ export class Combinations<T> implements Iterable<T[]> {
       }
       return 0
     }
-    // In the order in which they were first read.
+    // The slots to backtrack over, in order of first read.
     const tried: number[] = []
     do {
       const read: number[] = []
@@ -90,7 +93,7 @@ export class Combinations<T> implements Iterable<T[]> {
       this.#data = extended(this.#data, grown)
     }
     for (let i = 0; i < width; i++) this.#data[from + i] = chosen[this.#varied[i] as number] as number
-    // Only now: where there is no room, it ends with those that are there.
+    // Counted last, so that a failed allocation leaves only complete rows.
     this.length++
     if (this.#isSorted && this.length > 1) this.#isSorted = this.#compare(this.length - 2, this.length - 1) < 0
   }

@@ -15,11 +15,11 @@ const resolve = (overrides: Record<string, unknown>): Record<string, unknown> =>
 const defaults = { nodes: 3, terms: 2, least: 0, fast: true, lossy: false, order: 'fifo' }
 
 describe('constants', () => {
-  it('are their defaults where nothing is given', () => {
+  it('take their defaults without overrides', () => {
     expect(resolve({})).toEqual(defaults)
   })
 
-  it('are described with default, range and gloss', () => {
+  it('are described with their default, range and description', () => {
     expect(describeConstants(decls)).toEqual([
       { name: 'nodes', default: 3, range: 'at least 0', about: '' },
       { name: 'terms', default: 2, range: '1 to 5', about: 'how many terms' },
@@ -63,17 +63,17 @@ describe('constants', () => {
     ['yes for a flag', { fast: 'yes' }, 'model m: fast must be true | false, got "yes"'],
     ['no choice', { order: 'lifo' }, 'model m: order must be fifo | unordered, got "lifo"'],
     ['a number for a choice', { order: 0 }, 'model m: order must be fifo | unordered, got 0'],
-  ])('refuse %s', (_, given, message) => {
+  ])('reject %s', (_, given, message) => {
     expect(refusal(() => resolve(given), 'bad-constant')).toContain(message)
   })
 
-  it('refuse unknown names with the nearest spelling, or with the whole choice', () => {
+  it('reject an unknown name, and suggest the nearest or list all', () => {
     expect(refusal(() => resolve({ node: 1 }), 'unknown-constant')).toBe('model m: unknown constant "node"; did you mean "nodes"?')
     expect(refusal(() => resolve({ somethingElse: 1 }), 'unknown-constant')).toContain('expected one of nodes, terms')
     expect(refusal(() => resolveConstants('m', {}, { x: 1 }), 'unknown-constant')).toContain('none are declared')
   })
 
-  it.each(['toString', '__proto__', 'constructor'])('do not take %s for a declared constant', (name) => {
+  it.each(['toString', '__proto__', 'constructor'])('reject the inherited property name %s', (name) => {
     expect(refusal(() => resolve(JSON.parse(`{"${name}":1}`) as Record<string, unknown>), 'unknown-constant')).toContain(name)
   })
 
@@ -81,13 +81,13 @@ describe('constants', () => {
     ['below the minimum', { n: { default: 0, min: 1 } }],
     ['above the maximum', { n: { default: 9, max: 3 } }],
     ['that is no choice', { n: { default: 'c', oneOf: ['a', 'b'] } }],
-  ])('refuse a default %s', (_, wrong) => {
+  ])('reject a default %s', (_, wrong) => {
     expect(refusal(() => resolveConstants('m', wrong, {}))).toContain('n')
   })
 })
 
 describe('guarded constants', () => {
-  it('give declared values and refuse the others with the nearest spelling', () => {
+  it('return declared values, and reject other names with a suggestion', () => {
     const c = guardedConstants('m', { nodes: 3 }) as Record<string, unknown>
     expect(c['nodes']).toBe(3)
     expect({ ...c }).toEqual({ nodes: 3 })
@@ -95,7 +95,7 @@ describe('guarded constants', () => {
     expect(refusal(() => c['toString'], 'unknown-constant')).toContain('toString')
   })
 
-  it('can be printed', () => {
+  it('can be passed to JSON.stringify', () => {
     expect(JSON.stringify(guardedConstants('m', { nodes: 3 }))).toBe('{"nodes":3}')
   })
 

@@ -15,12 +15,18 @@ interface FlagConstant {
 }
 interface ChoiceConstant {
   readonly default: string
-  /** Any text, without it. */
+  /** The allowed values. If omitted, any string is allowed. */
   readonly oneOf?: readonly string[]
   readonly about?: string
 }
 
-/** `3`, `true`, or a record with a default, a range (`min`, `max`, inclusive) or choices (`oneOf`), and a gloss. A number without a range is a whole number of at least 0. */
+/**
+ * The declaration of a constant: its default, or a record with `default`, `about`, and either an inclusive range (`min`, `max`) or choices
+ * (`oneOf`). Numbers are integers, and `min` defaults to 0.
+ *
+ * @example
+ * constants: { nodes: { default: 3, min: 1, max: 7 }, isLossy: false, order: { default: 'fifo', oneOf: ['fifo', 'unordered'] } }
+ */
 export type ConstantDecl = number | boolean | NumberConstant | FlagConstant | ChoiceConstant
 export type ConstantDecls = Readonly<Record<string, ConstantDecl>>
 export type ConstantValue = number | boolean | string
@@ -55,7 +61,7 @@ export function describeConstants(decls: ConstantDecls): ConstantInfo[] {
 }
 
 /**
- * The declared defaults with `overrides` applied. Strings are read as the command line gives them.
+ * Applies overrides to the declared defaults. Strings are parsed as on the command line.
  * @throws UserError `unknown-constant` or `bad-constant`
  */
 export function resolveConstants(
@@ -75,18 +81,18 @@ export function resolveConstants(
   return values
 }
 
-/** The constants as the model sees them: reading one that is not declared is an error, not `undefined`. */
+/** Returns the `c` argument of model functions: a frozen record that throws when an undeclared constant is read. */
 export function guardedConstants(model: string, values: Readonly<Record<string, ConstantValue>>): object {
   return new Proxy(Object.freeze({ ...values }), {
     get(target, name) {
-      // JSON.stringify asks for toJSON.
+      // JSON.stringify probes toJSON.
       if (typeof name === 'symbol' || name === 'toJSON' || Object.hasOwn(target, name)) return Reflect.get(target, name)
       return fail('unknown-constant', `model ${model}: its code reads the unknown constant "${name}"${suggest(name, Object.keys(target))}`)
     },
   })
 }
 
-/** A few values that a constant may have, so as to see what else a model can be. */
+/** Returns a few valid values of a constant, for probing the model's other configurations. */
 export function otherValues(decl: ConstantDecl): ConstantValue[] {
   if (isChoice(decl)) return [...(decl.oneOf ?? [decl.default])]
   if (typeof defaultOf(decl) === 'boolean') return [true, false]
@@ -128,7 +134,7 @@ function accept(model: string, name: string, decl: ConstantDecl, given: unknown)
     return value
   }
   if (typeof initial === 'boolean') {
-    // TLA+ writes TRUE.
+    // TLA+ spells booleans TRUE and FALSE.
     const text = String(given).toLowerCase()
     if (text === 'true' || text === 'false') return text === 'true'
     throw refuse()

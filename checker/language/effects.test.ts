@@ -1,4 +1,4 @@
-/** Effects that do something else than they look like: what `then` returns has no effect, so a return value that is meant to have one is refused. */
+/** The checker ignores the return value of `then`, so a return value that was meant to have an effect is rejected. */
 import { describe, expect, it } from 'vitest'
 import { check } from '../check.ts'
 import { defineModel } from '../define-model.ts'
@@ -15,7 +15,7 @@ const layout = () => ({
   log: cell<number[]>([]),
   jobs: bag<number>([1]),
 })
-/** As in a model whose types nobody checks. */
+/** Stands for a model that is not type-checked. */
 type Untyped = ReturnType<typeof JSON.parse>
 type Effect = (s: Untyped) => unknown
 
@@ -45,7 +45,7 @@ const outcomes = (made: Model): string[] =>
     }
   })
 
-describe('an effect is refused that returns', () => {
+describe('an effect is rejected if it returns', () => {
   it.each<[string, Effect, RegExp]>([
     ['the whole state, changed', (s) => ({ ...s, stock: s.stock - 1 }), /returned a new state.*s\.stock = /],
     ['a part of a state', (s) => ({ stock: s.stock - 1 }), /returned a new state/],
@@ -73,7 +73,7 @@ describe('an effect is refused that returns', () => {
     }
   })
 
-  it('a state from the handler of a network, which takes the message out besides', () => {
+  it('a new state from a network handler, although delivery has changed the state', () => {
     const made = defineModel({
       name: 'm',
       about: '',
@@ -88,7 +88,7 @@ describe('an effect is refused that returns', () => {
   })
 })
 
-describe('an effect may be an expression, whose value is', () => {
+describe('an effect is accepted if it is an expression whose value is', () => {
   it.each<[string, Effect]>([
     ['a length', (s) => s.log.push(1)],
     ['what is assigned', (s) => (s.order = { stock: 1 })],

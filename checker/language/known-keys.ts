@@ -1,4 +1,4 @@
-/** Every name in a model that means something: any other is refused, with the nearest one. */
+/** Rejects unknown keys anywhere in a model definition, and suggests the nearest known one. */
 import { badModel, UserError } from '../../core/errors.ts'
 import { requireOptions } from '../../core/options.ts'
 import { kindOf, requireFunction } from './actions.ts'
@@ -34,10 +34,10 @@ const described = [
   'refines',
 ]
 
-/** Models that are in order: a table has hundreds of programs of one model. */
+/** Models that passed validation. A table creates hundreds of programs from one model. */
 const inOrder = new WeakSet<Model>()
 
-/** @throws UserError `bad-model` */
+/** @throws UserError `bad-model` if the value is not a model or has an unknown key */
 export function requireKnownKeys(model: Model): void {
   if (inOrder.has(model)) return
   if (!isModel(model)) throw new UserError('bad-model', `expected a model, made by defineModel, not ${kindOf(model)}`)

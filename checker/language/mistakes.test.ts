@@ -1,4 +1,4 @@
-/** What people write in models that nobody has type-checked, and what would mean nothing, or the opposite. */
+/** Mistakes in models that are not type-checked. Each would otherwise be ignored silently or invert a result. */
 import { describe, expect, it } from 'vitest'
 import { check } from '../check.ts'
 import { defineModel } from '../define-model.ts'
@@ -28,7 +28,7 @@ const base = {
     few: on.always('few are served', (s: State) => s.served < 3),
   }),
 }
-/** What JavaScript sees. */
+/** Untyped, as in JavaScript. */
 type State = ReturnType<typeof JSON.parse>
 type On = State
 
@@ -42,7 +42,7 @@ const message = (changes: object): string => {
 const property = (judge: (s: State) => unknown): object => ({ properties: (on: On) => ({ few: on.always('few are served', judge) }) })
 const action = (spec: object): object => ({ actions: (on: On) => ({ serve: on.action({ then: () => {}, ...spec }) }) })
 
-describe('a name that does not exist is refused, with the nearest one, where it is', () => {
+describe('an unknown name is rejected with a suggestion:', () => {
   it.each<[string, object, string]>([
     [
       'a slot that a property reads',
@@ -94,7 +94,7 @@ describe('a name that does not exist is refused, with the nearest one, where it 
     expect(message(changes)).toContain(expected)
   })
 
-  it('but not a slot that the model has with another constant or bug', () => {
+  it('except for a slot that exists with another constant or bug', () => {
     const optional = (of: (c: { locks: number }, bug: (name: string) => boolean) => boolean): object => ({
       constants: { locks: 0 },
       bugs: { leak: '' },
@@ -107,7 +107,7 @@ describe('a name that does not exist is refused, with the nearest one, where it 
   })
 })
 
-describe('a field that is not there is named, with the nearest one, where a function ends in undefined or NaN:', () => {
+describe('an error caused by undefined or NaN names the missing field and suggests another:', () => {
   it.each<[string, object, string]>([
     ['a property', property((s) => s.worker[1].att), 'it returned undefined; return true, false or a sentence that says what is wrong'],
     ['a guard', action({ when: (s: State) => s.worker[1].att }), '`when` returned undefined'],
@@ -157,7 +157,7 @@ describe('a field that is not there is named, with the nearest one, where a func
   })
 })
 
-describe('a field that is misspelt where `undefined` decides something', () => {
+describe('a misspelt field that silently reads as undefined', () => {
   const misspelt = (judge: (s: State) => unknown, worker: object = { at: 'rest', last: null }): readonly string[] =>
     check(
       defineModel({
@@ -167,24 +167,24 @@ describe('a field that is misspelt where `undefined` decides something', () => {
       } as never) as Model,
     ).misspelt
 
-  it('is pointed out', () => {
+  it('is reported in the result', () => {
     expect(misspelt((s) => !(s.worker[0].lasst > 3))).toEqual(['worker[0] has no "lasst"; did you mean "last"?'])
   })
 
-  it('is pointed out where elements are looked for by it', () => {
+  it('is reported when it appears in a where() pattern', () => {
     const asking = (pattern: object) => misspelt((s) => (s as unknown as { posts: BagView<object> }).posts.where(pattern).length === 0)
     expect(asking({ kid: 'vote' })).toEqual(['posts has no element with "kid"; did you mean "kind"?'])
     expect(asking({ kind: 'vote' })).toEqual([])
   })
 
-  it('but not one that is optional, or the key of a map', () => {
+  it('is not reported if it is optional or a map key', () => {
     expect(misspelt((s) => !(s.worker[0].holder > 3))).toEqual([])
     expect(misspelt((s) => !(s.worker[1].lost > 3), anyOf([{ last: 1 }, { last: 1, lost: 1 }]))).toEqual([])
     expect(misspelt((s) => !(s.worker[0][2] > 3), { 0: 1, 1: 1 })).toEqual([])
   })
 })
 
-describe('an answer that decides nothing is refused:', () => {
+describe('a return value of the wrong type is rejected:', () => {
   it.each<[string, object, string]>([
     [
       '`when`: a list, which is true even if it is empty',
@@ -211,7 +211,7 @@ describe('an answer that decides nothing is refused:', () => {
   })
 })
 
-describe('a part of a model that is of the wrong kind is refused:', () => {
+describe('a part of a model with the wrong type is rejected:', () => {
   it.each<[string, object, string]>([
     ['a value for a guard', action({ when: false }), '`when` of an action is a boolean; it must be a function'],
     ['a list for `over`', action({ over: [1, 2] }), '`over` of an action is an array; it must be a function'],

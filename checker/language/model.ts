@@ -1,6 +1,5 @@
 /**
- * What a model is: a protocol as a pure state machine. Named state slots, guarded actions, properties, constants, and
- * known bugs, each a switch that plants a published mistake which the checker must find.
+ * The types of a model definition. A model is a pure state machine with named slots, guarded actions, properties, constants and known bugs.
  */
 import type { Json } from '../../core/json.ts'
 import type { ActionBuilder, ActionRecord } from './actions.ts'
@@ -11,151 +10,183 @@ import type { Call, Roles, StepTaken } from './roles.ts'
 import type { Layout, StateObject, StateView } from './state.ts'
 import type { Symmetry, SymmetrySpec } from './symmetry.ts'
 
-/** A published mistake. A plain string is its gloss. */
+/** A known bug that a check can switch on. A plain string in `bugs` is short for `{ about }`. */
 export interface Bug {
   readonly about: string
   readonly source?: string
-  /** The property that must fail. */
+  /** The name of the property that the bug violates. */
   readonly violates?: string
-  /** The smallest constants that show it; used when the bug is asked for and these constants are not. */
+  /** The smallest constants that expose the bug. They replace the defaults when the bug is enabled. */
   readonly constants?: Readonly<Record<string, number | boolean | string>>
 }
 
-/** A checked instance of a model with its expected result; one catalogue test runs them all. */
+/** A configuration of a model with its expected result. The catalogue test checks those of the bundled models. */
 export interface Instance {
   readonly constants?: Readonly<Record<string, number | boolean | string>>
   readonly bugs?: readonly string[]
-  /** `holds`, or the name of the property that is violated. */
+  /** `holds`, or the name of the violated property. */
   readonly expect: string
   readonly distinct?: number
   readonly generated?: number
-  /** Levels of the breadth-first search, the initial states being level 1; for a violation, the level it is found in. */
+  /**
+   * The number of levels of a breadth-first search, counting the initial states as level 1. For a violation, the level at which it is
+   * found.
+   */
   readonly depth?: number
   readonly source?: string
-  /** Whether only the full catalogue checks it, which takes its time. */
+  /** Marks an instance that quick tests skip. */
   readonly isSlow?: boolean
 }
 
-/** Constants and known bugs of a model that go together. */
+/** A combination of constants and enabled bugs. */
 export interface Variant {
   readonly constants?: Readonly<Record<string, number | boolean | string>>
   readonly bugs?: readonly string[]
 }
 
-/** Verdicts of a model side by side: one check per row and column, such as isolation levels and anomalies. */
+/** A table of verdicts with one check per row and column, such as isolation levels against anomalies. */
 export interface Table {
-  /** What it shows, in a sentence. */
+  /** A one-sentence description. */
   readonly about: string
   readonly source?: string
-  /** What each row checks, by its heading. */
+  /** The variant that each row checks, by row heading. */
   readonly rows: Readonly<Record<string, Variant>>
   readonly columns: Readonly<Record<string, Column>>
-  /** By row, the word in each column; `null` where the column does not apply, which is then not checked. */
+  /** The expected word in each column, by row. A `null` cell does not apply and is not checked. */
   readonly expect: Readonly<Record<string, readonly (string | null)[]>>
-  /** Whether only the full catalogue judges it, which takes its time. */
+  /** Marks a table that quick tests skip. */
   readonly isSlow?: boolean
 }
 
 export interface Column {
-  /** The property that each cell is about. */
+  /** The name of the property that the column checks. */
   readonly property: string
-  /** A cell is checked with each of these, on top of its row; with the row alone by default. */
+  /** Each cell is checked once per variant, applied on top of its row. By default, only the row is checked. */
   readonly variants?: readonly Variant[]
-  /** What a cell says where the property holds in all variants, is violated in all, or differs; `holds`, `violated` and `differs` by default. */
+  /** The text of a cell if the property holds in all variants, in none, or in some. The defaults are `holds`, `violated` and `differs`. */
   readonly words?: { readonly holds: string; readonly violated: string; readonly differs?: string }
   /** Shown after the property's sentence if the cells claim less than that sentence, for example `with one writer`. */
   readonly scope?: string
 }
 
-/** Tells whether a known bug is switched on. */
+/** Returns whether a known bug is enabled. */
 export type BugSwitch<B> = (name: keyof B & string) => boolean
 
-/** What TLC writes of a TLA+ specification: the variables of a state, and where a step is written. */
+/** Supplies the variables and action descriptions with which traces of a TLA+ specification are written in TLC's format. */
 export interface TlcWords {
   readonly variables: (s: StateObject) => Readonly<Record<string, Json>>
   readonly action: (step: StepTaken) => Json
-  /** What traces show of each state besides, given the next one. */
+  /** The configuration's ALIAS: extra text for each state of a trace, computed from it and the next state. */
   readonly alias: { readonly name: string; readonly of: (now: StateObject, next: StateObject) => string } | null
-  /** The slots that a path with these states is to show as one. */
+  /** Returns the groups of slots that a trace with these states shows as single variables. */
   readonly joined?: (states: readonly StateObject[]) => readonly JoinedSlots[]
 }
 
-/** The slots of a function, with its name and its value in each state of a path. */
+/** A TLA+ function that is stored in several slots, with its value in each state of a trace. */
 export interface JoinedSlots {
   readonly name: string
   readonly slots: readonly string[]
   readonly values: readonly Json[]
 }
 
-/** What tells states apart: those for which every part has the same value, as `Object.is` compares them, count as one. */
+/** An equivalence on states: two states count as one if all parts have the same values according to `Object.is`. */
 export interface Likeness {
-  /** As results name it. */
+  /** The name shown in results. */
   readonly name: string
   /** Functions of the state, or names of slots. */
   readonly parts: readonly (string | ((s: StateObject) => unknown))[]
 }
 
+/** The abstract model that a model implements, and the refinement mapping. */
 export interface RefinedModel<C extends ConstantDecls, L extends Layout> {
   readonly model: Model
-  /** What a state is to that model: the values of its slots, by their names. */
+  /** Maps a state to the abstract model's slot values, by slot name. */
   readonly view: (s: StateView<L>, c: Constants<C>) => Readonly<Record<string, unknown>>
-  /** The constants of that model, where they are not its defaults. */
+  /** Overrides the default constants of the abstract model. */
   readonly constants?: (c: Constants<C>) => Readonly<Record<string, number | boolean | string>>
 }
 
+/** The argument of `defineModel`. */
 export interface ModelSpec<C extends ConstantDecls, B extends Readonly<Record<string, string | Bug>>, L extends Layout> {
   readonly name: string
-  /** What it models, in a sentence. */
+  /** A one-sentence description of the modelled system. */
   readonly about: string
-  /** The paper or specification that it follows. */
+  /** The paper or specification that the model follows. */
   readonly source?: string
+  /** The parameters of the model, with defaults and ranges. Its functions receive their values as `c`. */
   readonly constants?: C
+  /** Known bugs by name. The model calls `bug(name)` to test whether one is enabled. */
   readonly bugs?: B
+  /**
+   * Returns the slots of the state, by name.
+   *
+   * @example
+   * state: (c) => ({ holder: cell<number | null>(null), isWaiting: cells<boolean>(c.clients, false) })
+   */
   readonly state: (c: Constants<C>, bug: BugSwitch<B>) => L
-  /** Restricts the initial states (every combination of the slots' alternatives) to those it accepts. */
+  /** Restricts the initial states, which by default are all combinations of the slots' initial values. */
   readonly initially?: (s: StateView<L>, c: Constants<C>) => boolean
+  /** Returns the actions by name. Define them with `on.action` and `on.receive`. */
   readonly actions: (on: ActionBuilder<L>, c: Constants<C>, bug: BugSwitch<B>) => ActionRecord
+  /** Returns the properties by name. Define them with `on.always`, `on.sometimes`, `on.step` and the liveness operators. */
   readonly properties: (on: PropertyBuilder<L>, c: Constants<C>, bug: BugSwitch<B>) => PropertyRecord
-  /** The model that this one implements. Adds the property `refines`, which the first step violates that has no counterpart there. */
+  /**
+   * The abstract model that this one implements. Adds the property `refines`, which is violated by a step that has no counterpart in that
+   * model.
+   */
   readonly refines?: RefinedModel<C, L>
-  /** Fairness that is about steps instead of actions, by name. */
+  /** Named fairness conditions on steps, whichever actions take them. */
   readonly fair?: (c: Constants<C>, bug: BugSwitch<B>) => Readonly<Record<string, FairSteps<L>>>
-  /** Where the system may legitimately stop. With it, any other state without a successor is a deadlock, and a violation. */
+  /**
+   * The states in which the system may stop. If this is defined, any other state without a successor violates `noDeadlock`.
+   *
+   * @example
+   * done: (s) => s.worker.every(({ at }) => at === 'done')
+   */
   readonly done?: (s: StateView<L>, c: Constants<C>) => boolean
-  /** Successors outside are neither stored nor explored; the result counts them. */
+  /**
+   * Bounds the state space. States for which this returns false are counted in the result, but neither stored nor explored.
+   *
+   * @example
+   * boundary: (s, c) => s.term <= c.terms
+   */
   readonly boundary?: (s: StateView<L>, c: Constants<C>) => boolean
   /**
-   * Why executions that leave the boundary do not matter, in a sentence, which the result repeats. By default, a liveness property that such an
-   * execution could violate is inconclusive, and so is a `sometimes` that it could satisfy.
+   * A sentence that explains why executions that leave the boundary do not matter; the result repeats it. Without it, a liveness property
+   * that such an execution could violate is inconclusive, and so is a `sometimes` property that it could satisfy.
    */
   readonly ignoreOutside?: string
-  /** Which processes may be exchanged for one another, and where the state holds their numbers. Only checks that ask for it make use of it. */
+  /** Declares which processes are interchangeable and where the state holds their IDs. Used only by checks with symmetry reduction. */
   readonly symmetry?: (c: Constants<C>, bug: BugSwitch<B>) => SymmetrySpec<L> | Symmetry
-  /** Whether checks make use of `symmetry` wherever they can, unless they are told not to. */
+  /** Makes symmetry reduction the default for checks that support it. */
   readonly isReduced?: boolean
-  /** By what states are alike: a breadth-first search explores the first that it finds of these. Nothing shows that the others would behave like it. */
+  /**
+   * Merges states, like a VIEW in TLC: a breadth-first search explores only the first state of each equivalence class. The checker does not
+   * verify that the others behave alike.
+   */
   readonly alikeBy?: (c: Constants<C>) => Likeness
   /**
-   * Who takes part, for pictures alone: how many play each role, from left to right; null for one without a number. The number of an action or of a network's node counts
-   * through all of them, unless the action says of which role it is. Without roles, lanes are numbers.
+   * The lanes of diagrams, from left to right: the number of processes in each role, or `null` for a single unnumbered one. Process numbers
+   * count through all roles unless an action names its role with `by`. Without roles, lanes are labelled with numbers.
    */
   readonly roles?: (c: Constants<C>, bug: BugSwitch<B>) => Roles
-  /** For pictures alone: what passes between them in a step without a mailbox that holds it, such as requests that are answered at once. */
+  /** Returns the messages of a step that no network slot holds, such as a request that is answered at once. Affects only diagrams. */
   readonly calls?: (before: StateView<L>, after: StateView<L>, step: StepTaken, c: Constants<C>) => readonly Call[]
-  /** For traces as ITF alone: the variables of a state in that format, where they are others than the slots. */
+  /** Returns the variables of a state for ITF traces. By default, they are the slots. */
   readonly itf?: (s: StateView<L>, c: Constants<C>) => Readonly<Record<string, unknown>>
-  /** For traces as TLC reads them alone. */
+  /** Set by TLA+ specifications, for traces in TLC's format. */
   readonly tlc?: (c: Constants<C>) => TlcWords
+  /** Configurations with their expected results. */
   readonly instances?: readonly Instance[]
-  /** What is modelled, a sentence each, for the page of the model. */
+  /** The modelled aspects, one sentence each, for the model's documentation. */
   readonly covers?: readonly string[]
-  /** What is left out, and why that takes nothing away that the properties could tell. */
+  /** Maps each omitted aspect to the reason why the properties cannot depend on it. */
   readonly omits?: Readonly<Record<string, string>>
-  /** Verdicts side by side, by name. Without `expect`, they are shown, and compared with nothing. */
+  /** Tables of verdicts, by name. A table without `expect` is shown but not compared. */
   readonly tables?: Readonly<Record<string, Omit<Table, 'expect'> & Partial<Pick<Table, 'expect'>>>>
 }
 
-/** A model with its types erased: what the engine, the command line and catalogues work with. Made by `defineModel` only. */
+/** A model with its types erased, as `defineModel` returns it. Pass it to `check`, or export it as the default of a model file. */
 export interface Model {
   readonly '~counterpoint': 'model'
   readonly name: string
@@ -188,7 +219,7 @@ export interface ErasedSpec {
   readonly tlc?: (c: object) => TlcWords
 }
 
-/** Recognizes models across copies of this package. */
+/** Whether a value is a model, even one created by another copy of this package. */
 export function isModel(value: unknown): value is Model {
   return typeof value === 'object' && value !== null && (value as Partial<Model>)['~counterpoint'] === 'model'
 }

@@ -19,7 +19,7 @@ interface Reply {
 const follower: Node = { role: 'follower', term: 0, log: [] }
 
 describe('the model language', () => {
-  it('knows in an effect what kind of element its guard lets through', () => {
+  it('narrows the element that an effect receives by the type guard in when', () => {
     type Sent = Message | Reply
     const model = defineModel({
       name: 'kinds',
@@ -63,7 +63,7 @@ describe('the model language', () => {
     expect(() => id(-1)).toThrow('id(-1): an id is a whole number of at least 0')
   })
 
-  it('infers the state in tests of liveness properties', () => {
+  it('infers the state type in the predicates of liveness properties', () => {
     const model = defineModel({
       name: 'types',
       about: 'type tests',

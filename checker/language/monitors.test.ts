@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { cell, check, defineModel, ids, type Model, monitor, program, simulation } from '../index.ts'
 
-/** Counts what it is told, up to a limit; whoever asks learns whether that was too much. */
+/** A monitor that sums amounts, saturating just above a limit, and reports whether the limit was exceeded. */
 const meter = (limit: number) => ({
   name: 'meter',
   initial: { total: 0 },
@@ -38,24 +38,24 @@ function metered(limit: number): Model {
 }
 
 describe('a monitor', () => {
-  it('is told events, and answers questions about what it was told', () => {
+  it('records events and answers queries about them', () => {
     const result = check(metered(6))
     expect(result.verdict).toBe('holds')
     expect(result.distinct).toBe(1 + 2 + 3 + 4)
   })
 
-  it('says in its own words what is wrong', () => {
+  it('supplies the message of a violation', () => {
     const [violation] = check(metered(5)).violations
     expect(violation).toMatchObject({ property: 'within', message: 'more than 5', depth: 4 })
   })
 
-  it('is told without being read: the same event is run once for each value', () => {
+  it('records events without being read, so an effect is cached across monitor values', () => {
     const result = check(metered(6), { checkPurity: false })
     expect(result.slots).toMatchObject({ meter: 7 })
     expect(result.modelRuns).toBeLessThan(30)
   })
 
-  it('does the same one step at a time', () => {
+  it('behaves the same in the interpreter', () => {
     const run = simulation(program(metered(6)))
     const [first = []] = run.initialStates()
     const [, second] = run.transitions(first)
@@ -63,7 +63,7 @@ describe('a monitor', () => {
     expect(second?.effects[0]).toMatchObject({ kind: 'operate', operation: 'add', argument: [1, 2] })
   })
 
-  it('cannot be told anything but by an effect', () => {
+  it('rejects an event in a guard', () => {
     const model = defineModel({
       name: 'told-in-a-guard',
       about: 'A guard tells a monitor something',
@@ -85,7 +85,7 @@ describe('a monitor', () => {
 })
 
 describe('the types of a monitor', () => {
-  it('are those of its events and questions', () => {
+  it('are inferred from its events and questions', () => {
     defineModel({
       name: 'typed',
       about: 'Events and questions are inferred',

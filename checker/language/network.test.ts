@@ -34,7 +34,7 @@ function mailing(options: NetworkOptions, sends: readonly Send[]): Model {
 
 const whole = { maxViolations: Number.POSITIVE_INFINITY }
 const logs = ({ violations }: CheckResult): string[] => [...new Set(violations.map(({ message }) => message))].sort()
-/** The longest logs: what can have arrived in the end. */
+/** Returns the logs that are not a prefix of another: the possible final deliveries. */
 const ends = (result: CheckResult): string[] => {
   const all = logs(result)
   return all.filter((log) => !all.some((other) => other.startsWith(`${log}, `)))
@@ -54,7 +54,7 @@ describe('an unordered network', () => {
     expect(ends(result)).toEqual(['0>1 a, 0>1 b', '0>1 b, 0>1 a'])
   })
 
-  it('delivers equal messages as often as they were sent, and offers them once', () => {
+  it('delivers each copy of equal messages, with one transition for all copies', () => {
     const result = check(
       mailing({ nodes: 2 }, [
         [0, 1, 'a'],
@@ -66,7 +66,7 @@ describe('an unordered network', () => {
     expect(result).toMatchObject({ distinct: 4, generated: 4, terminal: 1 })
   })
 
-  it('tells equal messages of different senders apart', () => {
+  it('distinguishes equal messages from different senders', () => {
     expect(
       ends(
         check(
@@ -80,7 +80,7 @@ describe('an unordered network', () => {
     ).toEqual(['0>2 a, 1>2 a', '1>2 a, 0>2 a'])
   })
 
-  it('delivers what a node sends to itself', () => {
+  it('delivers a message that a node sends to itself', () => {
     expect(ends(check(mailing({ nodes: 2 }, [[1, 1, 'a']]), whole))).toEqual(['1>1 a'])
   })
 })
@@ -113,7 +113,7 @@ describe('a fifo network', () => {
     ).toEqual(['0>2 a, 1>2 b', '1>2 b, 0>2 a'])
   })
 
-  it('delivers what a node sends to itself', () => {
+  it('delivers a message that a node sends to itself', () => {
     expect(ends(check(mailing({ nodes: 2, order: 'fifo' }, [[1, 1, 'a']]), whole))).toEqual(['1>1 a'])
   })
 })
@@ -128,7 +128,7 @@ describe.each(['unordered', 'fifo'] as const)('in an %s network', (order) => {
       whole,
     )
     const either = order === 'fifo' ? [] : ['0>1 b, 0>1 a']
-    // Nothing shows of a log that is the beginning of another: a alone too may be the end.
+    // `ends` omits a log that is a prefix of another, although an execution may also end after a alone.
     expect(ends(result)).toEqual(['0>1 a, 0>1 b', ...(order === 'fifo' ? ['0>1 b'] : either)])
     // unordered: before; both in flight, budget 1: logs -, budget 0: a or b in flight; and so on, by hand:
     //   budget 1: {}, {a,b}/-, {b}/a, {a}/b, {}/ab, {}/ba = 6;  budget 0: {b}/-, {a}/-, {}/a, {}/b = 4
@@ -183,7 +183,7 @@ describe.each(['unordered', 'fifo'] as const)('in an %s network', (order) => {
     expect(ends(check(model, whole))).toHaveLength(2)
   })
 
-  it('a network splits in every way but none, heals, and splits no oftener than the budget says', () => {
+  it('a partition takes every two-sided split, heals, and respects its budget', () => {
     for (const [nodes, ways] of [
       [2, 1],
       [3, 3],
@@ -197,7 +197,7 @@ describe.each(['unordered', 'fifo'] as const)('in an %s network', (order) => {
     }
   })
 
-  it('a message that is refused stays, and is delivered when it is no longer refused', () => {
+  it('a message stays in flight until the guard accepts it', () => {
     const model = defineModel({
       name: 'refusing',
       about: '',
@@ -262,7 +262,7 @@ describe.each(['unordered', 'fifo'] as const)('in an %s network', (order) => {
     expect(logs(check(model, whole))).toEqual(['0,2,3'])
   })
 
-  it('`pending` shows what is on its way to a node', () => {
+  it('`pending` lists the messages in flight to a node', () => {
     const model = defineModel({
       name: 'pending',
       about: '',
@@ -300,14 +300,14 @@ describe.each(['unordered', 'fifo'] as const)('in an %s network', (order) => {
     ['to', 0, 3],
     ['from', 3, 0],
     ['to', 0, -1],
-  ])('a message %s a node that does not exist is refused', (_, from, to) => {
+  ])('a message %s an unknown node is rejected', (_, from, to) => {
     const model = mailing({ nodes: 3, order }, [[from, to, 'a'] as unknown as Send])
     expect(() => check(model)).toThrow(/action send of model mailing.*node/)
   })
 })
 
 describe('fault actions of two networks', () => {
-  it('have names of their own', () => {
+  it('get distinct names', () => {
     const model = defineModel({
       name: 'two',
       about: '',
@@ -319,7 +319,7 @@ describe('fault actions of two networks', () => {
   })
 })
 
-describe('faults without a budget', () => {
+describe('unlimited faults', () => {
   const sends: readonly Send[] = [
     [0, 1, 'a'],
     [0, 1, 'b'],
@@ -353,9 +353,9 @@ describe('faults without a budget', () => {
     expect(check(counter)).toMatchObject({ distinct: 6, properties: { five: { verdict: 'holds' } } })
   })
 
-  it('may part the network again and again', () => {
+  it('partition the network repeatedly', () => {
     const { actions, distinct } = check(mailing({ nodes: 2, partitions: Number.POSITIVE_INFINITY }, []))
-    // Sent or not, and parted or not.
+    // Sent or not, and partitioned or not.
     expect(distinct).toBe(4)
     expect(actions).toMatchObject({ partition: { taken: 2 }, heal: { taken: 2 } })
   })
@@ -395,14 +395,14 @@ describe('messages in flight at the start', () => {
     expect(ends(result)).toEqual(order === 'fifo' ? ['0>1 a, 0>1 b'] : ['0>1 a, 0>1 b', '0>1 b, 0>1 a'])
   })
 
-  it('are refused where they go to nobody', () => {
+  it('are rejected if the recipient does not exist', () => {
     expect(() => check(mailing({ nodes: 2, initial: [{ from: 0, to: 2, message: 'a' }] } as unknown as NetworkOptions, []))).toThrow(
       'unknown node 2; expected 0 to 1',
     )
   })
 })
 
-describe('options that make no sense', () => {
+describe('invalid network options', () => {
   it.each<[string, NetworkOptions]>([
     ['no nodes', { nodes: 0 }],
     ['a fraction of nodes', { nodes: 1.5 }],
@@ -410,7 +410,7 @@ describe('options that make no sense', () => {
     ['a fraction of a budget', { nodes: 2, duplicates: 0.5 }],
     ['an unknown order', { nodes: 2, order: 'lifo' as 'fifo' }],
     ['any number of duplicates in a fifo network', { nodes: 2, order: 'fifo', duplicates: Number.POSITIVE_INFINITY }],
-  ])('are refused: %s', (_, options) => {
+  ])('are rejected: %s', (_, options) => {
     expect(() => check(mailing(options, []))).toThrow(/network|nodes|budget|drops|duplicates|order/)
   })
 })

@@ -42,7 +42,7 @@ const refusal = (run: () => unknown): string => {
 }
 
 describe('a program', () => {
-  it('has the constants that show its bugs, a later bug winning, and the caller over both', () => {
+  it('takes constants from its bugs, with later bugs and then the caller taking precedence', () => {
     const constants = (options: ProgramOptions) => program(model, options).constants
     expect(constants({})).toEqual({ nodes: 3, terms: 2, fast: false })
     expect(constants({ bugs: ['plain'] })).toEqual({ nodes: 3, terms: 2, fast: false })
@@ -51,13 +51,13 @@ describe('a program', () => {
     expect(constants({ bugs: ['small'], constants: { nodes: '7' } })).toEqual({ nodes: 7, terms: 2, fast: true })
   })
 
-  it('switches on the bugs that are asked for and no others', () => {
+  it('enables only the requested bugs', () => {
     const slot = (bugs: string[]) => program(model, { bugs }).shape.slots[1]?.slot
     expect(slot(['plain'])).toMatchObject({ alternatives: [false] })
     expect(slot(['small'])).toMatchObject({ alternatives: [true] })
   })
 
-  it('takes a model with all that a page says of it', () => {
+  it('accepts a model with covers, omits and tables', () => {
     const table = { about: 'Verdicts', rows: { plain: {} }, columns: { first: { property: 'first' } }, expect: { plain: ['holds'] } }
     const described = defineModel({
       name: 'described',
@@ -73,7 +73,7 @@ describe('a program', () => {
     expect(described).toMatchObject({ covers: ['A number'], tables: { verdicts: table } })
   })
 
-  it('refuses unknown bugs, constants and properties with the nearest spelling', () => {
+  it('rejects unknown bugs, constants and properties with a suggestion', () => {
     expect(refusal(() => program(model, { bugs: ['smal'] }))).toBe('unknown-bug: model m: unknown bug "smal"; did you mean "small"?')
     expect(refusal(() => program(model, { bugs: ['toString'] }))).toMatch(/^unknown-bug/)
     expect(refusal(() => program(model, { constants: { node: 1 } }))).toMatch(/^unknown-constant.*"nodes"/)
@@ -82,7 +82,7 @@ describe('a program', () => {
     )
   })
 
-  it('has the properties that are asked for, absence of deadlock being one', () => {
+  it('selects the requested properties, including noDeadlock', () => {
     expect([...program(model).properties.keys()]).toEqual(['first', 'second'])
     expect(program(model).done).not.toBeNull()
     expect([...program(model, { properties: ['second'] }).properties.keys()]).toEqual(['second'])
@@ -92,7 +92,7 @@ describe('a program', () => {
     expect([...program(model, { properties: [] }).properties.keys()]).toEqual(['first', 'second'])
   })
 
-  it('gives actions with a node as argument to that node, and the others to the environment', () => {
+  it('assigns an action to the process in its numeric argument, or else to the environment', () => {
     const actors = defineModel({
       name: 'm',
       about: '',
@@ -115,7 +115,7 @@ describe('a program', () => {
   })
 })
 
-describe('a model that is wrong in itself is refused with a UserError that says where:', () => {
+describe('an invalid model is rejected with a UserError that names the faulty part:', () => {
   const base = { name: 'm', about: '', state: () => ({ n: cell(0) }), actions: () => ({}), properties: () => ({}) }
   const boom = (): never => {
     throw new Error('boom')
@@ -172,7 +172,7 @@ describe('a model that is wrong in itself is refused with a UserError that says 
     expect(refusal(() => program(wrong, { bugs: Object.keys(wrong.bugs) }))).toMatch(message)
   })
 
-  it('a step property of a family of bags, whose elements no step check sees', () => {
+  it('a step property on a family of bags', () => {
     const wrong = defineModel({
       ...base,
       state: () => ({ inbox: bags<number>(2) }),
@@ -182,7 +182,7 @@ describe('a model that is wrong in itself is refused with a UserError that says 
   })
 })
 
-describe('what means nothing is refused with the nearest spelling:', () => {
+describe('an unknown or reserved name is rejected with a hint:', () => {
   const base = { name: 'm', about: '', state: () => ({ n: cell(0) }), actions: () => ({}), properties: () => ({}) }
   it.each<[string, () => unknown, string]>([
     ['an option of a model', () => defineModel({ ...base, boundry: () => true } as never), 'did you mean "boundary"?'],
@@ -238,21 +238,21 @@ describe('what means nothing is refused with the nearest spelling:', () => {
   })
 })
 
-describe('a model whose types nobody has checked', () => {
+describe('a model that is not type-checked', () => {
   const whole = { name: 'm', state: () => ({ n: cell(0) }), actions: () => ({}), properties: () => ({}) }
 
-  it('needs no sentence', () => {
+  it('may omit about', () => {
     expect(defineModel(whole as never).about).toBe('')
   })
 
   it.each([
     [{ ...whole, name: undefined }, "bad-model: a model has no name; give defineModel({ name: 'lock', ... })"],
     [{ ...whole, properties: undefined }, 'bad-model: model m lacks `properties`, which is a function; see docs/models.md'],
-  ])('is refused without what every model has', (spec, reason) => {
+  ])('is rejected without a required field', (spec, reason) => {
     expect(refusal(() => defineModel(spec as never))).toBe(reason)
   })
 
-  it('is told that what was in a state cannot be changed outside it', () => {
+  it('gets a hint when it mutates an outside object that was stored in the state', () => {
     const outside: number[] = []
     const keeping = defineModel({
       ...(whole as unknown as { name: string; properties: () => Record<never, never> }),

@@ -1,30 +1,48 @@
 /**
- * What must be true of a model: in every state (`always`), in some state (`sometimes`), of every change of a cell
- * (`step`), or of every fair execution as a whole (`eventually`, `leadsTo`, `alwaysEventually`, `stabilizes`, `remains`).
+ * Properties of a model: of states (`always`, `sometimes`), of steps (`step`), and of fair executions (`eventually`, `leadsTo`,
+ * `alwaysEventually`, `stabilizes`, `remains`).
  */
 import { UserError } from '../../core/errors.ts'
 import { kindOf, requireFunction } from './actions.ts'
 import type { FamilySlot } from './slots.ts'
 import type { Layout, StateObject, StateView } from './state.ts'
 
-/** `true` where the property holds. A string says what is wrong in this very state; `false` leaves it at the property's own sentence. */
+/**
+ * The result of a check: `true` if the property holds, a message that describes the violation, or `false` to report the property's own
+ * sentence.
+ */
 export type Judgement = boolean | string
 export type Check<S> = (s: S) => Judgement
 
 export type StepCheck<S> = (before: S, after: S) => Judgement
 
+/** The `on` argument of a model's `properties`. `sentence` states the property in words, for reports. */
 export interface PropertyBuilder<L extends Layout> {
-  /** Holds in every reachable state. A record of checks makes a property of named parts; a failure says which part failed. */
+  /**
+   * An invariant: the check must hold in every reachable state. With a record of checks, a violation names the part that failed.
+   *
+   * @example
+   * on.always('at most one leader', (s) => s.node.count(({ role }) => role === 'leader') <= 1)
+   */
   always(sentence: string, check: Check<StateView<L>> | Readonly<Record<string, Check<StateView<L>>>>): Property
   always(check: Check<StateView<L>> | Readonly<Record<string, Check<StateView<L>>>>): Property
-  /** Holds in at least one reachable state. Guards against a model that never does anything interesting. */
+  /**
+   * The check must hold in at least one reachable state. Use it to make sure that invariants do not hold vacuously.
+   *
+   * @example
+   * on.sometimes('a leader is elected', (s) => s.node.some(({ role }) => role === 'leader'))
+   */
   sometimes(sentence: string, check: (s: StateView<L>) => boolean): Property
   sometimes(check: (s: StateView<L>) => boolean): Property
   /**
-   * Holds for every step that changes the state, `on.step(sentence, check)`; or for every change of the named cell, or of any cell of the named
-   * family, `on.step(sentence, slot, check)`: TLA+'s `[][P]_cell`.
+   * The check must hold for every step that changes the state. With a slot name, it receives the old and new value for every change of that
+   * cell, or of any cell in that family, like TLA+'s `[][P]_cell`.
+   *
+   * @example
+   * on.step('the total is constant', (before, after) => before.a + before.b === after.a + after.b)
+   * on.step('terms never decrease', 'node', (before, after) => after.term >= before.term)
    */
-  // One signature: an overloaded method could not be passed to functions that ask for one of the two.
+  // Not overloaded: an overloaded method could not be passed to a function that expects one of the two forms.
   step<K extends StepKeys<L>>(
     sentence: string,
     slot: K | StepCheck<StateView<L>>,
@@ -32,20 +50,35 @@ export interface PropertyBuilder<L extends Layout> {
   ): Property
   /** @deprecated use `step(sentence, check)` */
   everyStep(sentence: string, check: StepCheck<StateView<L>>): Property
-  /** Every fair execution reaches such a state: `<>P`. */
+  /**
+   * Every fair execution must reach a state that satisfies the check: `<>P`.
+   *
+   * @example
+   * on.eventually('all jobs finish', (s) => s.jobs.length === 0)
+   */
   eventually(sentence: string, check: StateTest<L>): Property
-  /** After every state that satisfies `from`, in that state or later, comes one that satisfies `to`: `P ~> Q`. */
+  /**
+   * In every fair execution, a state that satisfies `from` must satisfy `to` or be followed by one that does: `P ~> Q`.
+   *
+   * @example
+   * on.leadsTo('a waiting client gets the lock', (s) => s.isWaiting[0], (s) => s.holder === 0)
+   */
   leadsTo(sentence: string, from: StateTest<L>, to: StateTest<L>): Property
-  /** Every fair execution is in such a state, or takes such a step, again and again: `[]<>P`, and `[]<><<A>>_v` for steps. */
+  /** Every fair execution must satisfy `check`, or take a `step`, infinitely often: `[]<>P`, or `[]<><<A>>_v` for steps. */
   alwaysEventually(sentence: string, check: StateTest<L>, step?: StepTest<L>): Property
-  /** An execution that begins in a state that satisfies `from` never leaves those that satisfy the check: `P => []Q`. */
+  /** An execution whose initial state satisfies `from` must satisfy the check in every state: `P => []Q`. */
   remains(sentence: string, from: StateTest<L>, check: StateTest<L>): Property
-  /** Every fair execution comes to stay in such states, from some moment on for ever, or takes such steps again and again: `<>[]P`. */
+  /**
+   * Every fair execution must satisfy `check` forever from some point on, `<>[]P`, unless it takes a `step` infinitely often.
+   *
+   * @example
+   * on.stabilizes('the replicas converge', (s) => s.value[0] === s.value[1])
+   */
   stabilizes(sentence: string, check: StateTest<L>, step?: StepTest<L>): Property
 }
 
 type StateTest<L extends Layout> = (s: StateView<L>) => boolean
-/** Of steps that change the state. */
+/** Evaluated only on steps that change the state. */
 type StepTest<L extends Layout> = (before: StateView<L>, after: StateView<L>) => boolean
 
 type CellValue<S> = S extends { kind: 'cell'; alternatives: readonly (infer T)[] }
@@ -60,34 +93,34 @@ type StepKeys<L> = { [K in keyof L]: L[K] extends { kind: 'cell' | 'family' } ? 
 export interface StateProperty {
   readonly kind: 'always' | 'sometimes'
   readonly sentence: string
-  /** Part name to check; the only part of an undivided property has the name ''. */
+  /** The checks by part name. A property with a single check has the part ''. */
   readonly parts: Readonly<Record<string, (s: StateObject) => unknown>>
-  /** Whether it is also about states beyond the boundary: one that violates it is kept. */
+  /** Whether the property also applies to states just outside the boundary. A state that violates it is then stored. */
   readonly isOfExits?: boolean
 }
 export interface StepProperty {
   readonly kind: 'step'
   readonly sentence: string
-  /** The cell or family whose changes it is about; `null`: the state as a whole. */
+  /** The name of the watched cell or family, or `null` for the whole state. */
   readonly slot: string | null
   readonly check: (before: unknown, after: unknown) => unknown
-  /** Whether it is also about steps that leave the boundary. */
+  /** Whether the property also applies to steps that leave the boundary. */
   readonly isOfExits?: boolean
 }
-/** Properties of whole executions, decided on the graph of all states. */
+/** The kinds of properties that apply to whole executions and are decided on the state graph. */
 export type LivenessKind = 'eventually' | 'leadsTo' | 'alwaysEventually' | 'stabilizes' | 'remains'
 export interface LivenessProperty {
   readonly kind: LivenessKind
   readonly sentence: string
-  /** Where a `leadsTo` begins to ask for `check`; for `eventually` and `remains`, how executions begin that it is about. `null`: any. */
+  /** For `leadsTo`, the trigger. For `eventually` and `remains`, restricts the initial states; `null` means all. */
   readonly from: ((s: StateObject) => unknown) | null
   readonly check: (s: StateObject) => unknown
-  /** Steps that satisfy it when they are taken again and again; `null`: there are none. */
+  /** An execution that takes such steps infinitely often satisfies the property. `null` if there are none. */
   readonly step: ((before: StateObject, after: StateObject) => unknown) | null
 }
 /** A property with its types erased. */
 export type Property = (StateProperty | StepProperty | LivenessProperty) & {
-  /** Of one of the properties that a formula was taken apart into, the name of the formula: whoever asks for that gets them all. */
+  /** If a formula was split into several properties, its name. Selecting that name selects them all. */
   readonly partOf?: string
 }
 export type PropertyRecord = Readonly<Record<string, Property>>
@@ -143,26 +176,26 @@ function requireChecks(kind: keyof PropertyBuilder<Layout>, checks: readonly unk
   if (checks.some((check) => typeof check !== 'function')) throw new UserError('bad-model', `on.${kind} needs ${needed}`)
 }
 
-/** @throws UserError `bad-model` where a check answers anything but `true`, `false` or a sentence */
+/** @throws UserError `bad-model` unless the result is a boolean, or a message for a kind of property that allows one */
 export function requireJudgement(answer: unknown, kind: Property['kind']): Judgement {
   if (typeof answer === 'boolean' || (typeof answer === 'string' && judged.includes(kind))) return answer
   const wanted = !judged.includes(kind) ? 'true or false' : 'true, false or a sentence that says what is wrong'
   throw new UserError('bad-model', `it returned ${kindOf(answer)}; return ${wanted}`)
 }
 
-/** What is wrong where a check did not return `true`, in a sentence. */
+/** Returns the message for a check that did not return `true`. */
 export function wrongText(judgement: Judgement, sentence: string): string {
   if (judgement === '') return `${falseText(sentence)} (the check returned an empty text; return true where nothing is wrong)`
   return typeof judgement === 'string' ? judgement : falseText(sentence)
 }
 
-/** The property's own sentence says what should be so. */
+/** Returns the message for a check that returned `false`, derived from the property's sentence. */
 export function falseText(sentence: string): string {
   return sentence.endsWith(doesNotHold) ? sentence : `does not hold: ${sentence}`
 }
 
-/** How the sentence of a property that has none ends. */
+/** The suffix of the sentence that is generated for a property without one. */
 export const doesNotHold = ' does not hold'
 
-/** The kinds whose checks may say what is wrong. */
+/** The kinds of properties whose checks may return a message. */
 const judged: readonly Property['kind'][] = ['always', 'step']

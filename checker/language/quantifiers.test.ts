@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { bag, cells, check, defineModel, everyOf } from '../index.ts'
 
-it('a property says what is wrong with the first element that fails, where `every` would take the sentence for true', () => {
+it('everyOf returns the message of the first failing element, which every() treats as true', () => {
   const model = defineModel({
     name: 'ages',
     about: '',

@@ -1,9 +1,12 @@
-/** Quantifiers for properties that say what is wrong. */
+/** Quantifiers that preserve violation messages. */
 import type { Judgement } from './properties.ts'
 
 /**
- * Whether a check holds of every element; else what it says of the first element of which it does not hold. `every` would take that sentence for
- * true.
+ * Returns `true` if the check holds for every element, and otherwise the first other result. Use it instead of `every`, which treats a
+ * message as true.
+ *
+ * @example
+ * on.always('no overdraft', (s) => everyOf(s.balance, (amount, i) => amount >= 0 || `account ${i} has ${amount}`))
  */
 export function everyOf<T>(elements: Iterable<T>, check: (element: T, index: number) => Judgement): Judgement {
   let index = 0

@@ -1,43 +1,43 @@
 /**
- * Who takes part in a model, for pictures alone: the search asks nobody. Roles name the numbers by which actions and networks know
- * processes, so that client 0 and node 0 have lanes of their own.
+ * Roles name the process numbers of actions and networks, so that client 0 and node 0 get separate lanes in diagrams. They do not affect
+ * the search.
  */
 import { UserError } from '../../core/errors.ts'
 import type { Json } from '../../core/json.ts'
 import { suggest } from '../../core/names.ts'
 
-/** One of those who play a role, from 0; where the role has no numbers, 0. */
+/** A process, as its role and its zero-based number in that role. The number is 0 for an unnumbered role. */
 export type Party = readonly [role: string, number: number]
 
-/** What passes between two of them in a step, though no mailbox holds it. */
+/** A message between two parties that no network slot holds. */
 export interface Call {
   readonly from: Party
   readonly to: Party
-  /** What it says, where the arguments of the step do not. */
+  /** The content, if the step's arguments do not show it. */
   readonly message?: Json
-  /** `sent`: it is on its way from now on, until one between the same two has `arrived`. By default it is there at once. */
+  /** A `sent` message is in flight until an `arrived` one follows between the same parties. By default, it arrives at once. */
   readonly is?: 'sent' | 'arrived'
 }
 
-/** A step as `calls` is told of it. */
+/** The step that is passed to a model's `calls`. */
 export interface StepTaken {
   readonly action: string
   readonly args: readonly Json[]
-  /** The number of who acts; `null` where it has none. */
+  /** The acting process, or `null` for the environment. */
   readonly process: number | null
 }
 
-/** How many play each role, by its name; null where one does, who has no number. */
+/** The number of processes in each role, or `null` for a single unnumbered one. */
 export type Roles = Readonly<Record<string, number | null>>
 
 export interface Role {
   readonly name: string
-  /** How many play it. */
+  /** The number of processes in the role. */
   readonly count: number
   readonly isNumbered: boolean
 }
 
-/** @throws UserError `bad-model` */
+/** @throws UserError `bad-model` for an empty name or an invalid count */
 export function requireRoles(model: string, declared: Roles): readonly Role[] {
   return Object.entries(declared).map(([name, count]) => {
     if (name === '' || (count !== null && (!Number.isInteger(count) || count < 0))) {
@@ -50,7 +50,7 @@ export function requireRoles(model: string, declared: Roles): readonly Role[] {
   })
 }
 
-/** @throws UserError `bad-model` where the model declares no such role */
+/** @throws UserError `bad-model` if the model declares no role with this name */
 export function roleOf(roles: readonly Role[], name: unknown, where: string): Role {
   const role = roles.find((one) => one.name === name)
   if (role !== undefined) return role

@@ -1,4 +1,4 @@
-/** Bags, fifos and sets against arrays, by random operations, in guards and in `then`, in the engine and in the simulation. */
+/** Compares bags, fifos and sets with arrays under random operations, in the engine and in the interpreter. */
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { canonicalKey, type Json } from '../../core/json.ts'
@@ -35,7 +35,7 @@ const sorted = (all: Iterable<Json>): string =>
     .join(' ')
 const distinct = (all: Iterable<Json>): Json[] => [...new Map([...all].map((each) => [canonicalKey(each), each])).values()]
 
-/** What the only transition tells while it operates, and what a property then sees. */
+/** Returns the observations made during the model's only transition, followed by that of its property. */
 function told(model: Model): string[] {
   const result = check(model)
   const of = simulation(program(model))
@@ -46,7 +46,7 @@ function told(model: Model): string[] {
 }
 
 describe('a bag', () => {
-  it('is a multiset', () => {
+  it('behaves like a multiset under random operations', () => {
     fc.assert(
       fc.property(runs, ({ initial, operations, question }) => {
         const tell = (s: { readonly b: Iterable<Json> & { size: number; has(x: Json): boolean; count(x: Json): number } }): string =>
@@ -82,7 +82,7 @@ describe('a bag', () => {
 })
 
 describe('a fifo', () => {
-  it('is a queue', () => {
+  it('behaves like a queue under random operations', () => {
     fc.assert(
       fc.property(runs, ({ initial, operations }) => {
         const tell = (s: { readonly q: Iterable<Json> & { length: number; first: Json | undefined; front: Iterable<Json> } }): string =>
@@ -119,7 +119,7 @@ describe('a fifo', () => {
 })
 
 describe('a set', () => {
-  it('is a set, whose deletions need no element', () => {
+  it('behaves like a set under random operations, including deletions of absent elements', () => {
     fc.assert(
       fc.property(runs, ({ initial, operations, question }) => {
         const tell = (s: { readonly t: Iterable<Json> & { size: number; has(x: Json): boolean } }): string =>
@@ -153,7 +153,7 @@ describe('a set', () => {
   })
 })
 
-describe('order of arrival', () => {
+describe('insertion order', () => {
   const arriving = (make: 'bag' | 'set' | 'fifo'): Model =>
     defineModel({
       name: 'm',
@@ -174,7 +174,7 @@ describe('order of arrival', () => {
       properties: () => ({}),
     })
 
-  it('does not matter to bags and sets, and does to fifos', () => {
+  it('distinguishes states for fifos, but not for bags and sets', () => {
     expect(check(arriving('bag')).distinct).toBe(2 ** 3)
     expect(check(arriving('set')).distinct).toBe(2 ** 3)
     // Sequences without repetition of up to 3 of 3: 1 + 3 + 6 + 6.
@@ -248,7 +248,7 @@ describe('families', () => {
 })
 
 describe('domainOf', () => {
-  it.each([null, undefined, 1, 'text', [], {}, new Map()])('knows nothing of %s', (value) => {
+  it.each([null, undefined, 1, 'text', [], {}, new Map()])('returns undefined for %s', (value) => {
     expect(domainOf(value)).toBeUndefined()
   })
 })

@@ -1,7 +1,7 @@
 /**
- * The state of a model is a record of named slots. A cell holds any plain value and is read and assigned like a
- * property. Accumulators (bag, fifo, set, monitors) change only by named pure operations, which the engine applies
- * without reading the slot: sending a message does not depend on what else is in flight.
+ * The state of a model is a record of named slots. A cell holds any plain value, and is read and assigned like a property. An accumulator
+ * (bag, fifo, set or monitor) changes only through named pure operations, which the engine can apply without reading the slot: sending a
+ * message does not depend on the other messages in flight.
  */
 import type { Json } from '../../core/json.ts'
 import { fail } from './call.ts'
@@ -22,7 +22,7 @@ import {
 
 export type { AccumulatorKind, SlotAccess } from './collections.ts'
 
-/** What a slot looks like in guards and properties (`View`) and in `then` (`Draft`); types only, never a value. */
+/** A slot, with its type in guards and properties (`View`) and in `then` (`Draft`). The `~` fields exist only for type inference. */
 export interface Slot<View, Draft> {
   readonly kind: 'cell' | 'accumulator' | 'family' | 'composite'
   readonly '~view'?: View
@@ -31,17 +31,17 @@ export interface Slot<View, Draft> {
 
 export interface CellSlot<T> extends Slot<T, T> {
   readonly kind: 'cell'
-  /** Initial values; more than one means that the model starts in any of them. */
+  /** The possible initial values. */
   readonly alternatives: readonly T[]
 }
 
 export interface AccumulatorSlot<View, Draft> extends Slot<View, Draft> {
   readonly kind: 'accumulator'
   readonly type: AccumulatorKind
-  /** Made when the model starts, so that what is wrong with it can be told with the slot's name. */
+  /** Computes the initial value. It is lazy so that an error can name the slot. */
   readonly initial: () => Json
   readonly handle: (access: SlotAccess, slot: number) => object
-  /** Of a set, the elements that are expected in it: the engine keeps each by itself. */
+  /** For a set, the expected elements. The engine stores each in a separate slot. */
   readonly among?: readonly Json[]
 }
 
@@ -50,14 +50,17 @@ export interface FamilySlot<View, Draft> extends Slot<View, Draft> {
   readonly members: readonly Slot<unknown, unknown>[]
 }
 
-/** Several slots behind one interface, such as a network; `view` builds what models see from the parts. */
+/** Several slots behind one interface, such as a network. `view` builds the object that model functions receive. */
 export interface CompositeSlot<View, Draft> extends Slot<View, Draft> {
   readonly kind: 'composite'
   readonly parts: Readonly<Record<string, Slot<unknown, unknown>>>
   readonly view: (parts: Record<string, unknown>) => object
 }
 
-/** A node, client or process number. Indexing a family by an `Id` never yields `undefined`, also under noUncheckedIndexedAccess. */
+/**
+ * The number of a node, client or process. Indexing a family by an `Id` never has the type `undefined`, even under
+ * `noUncheckedIndexedAccess`.
+ */
 export type Id =
   | 0
   | 1
@@ -92,7 +95,7 @@ export type Id =
   | 30
   | 31
 
-/** As far as the user's own library of types has them. */
+/** The read-only array members. They are filtered with `Extract`, because the user's `lib` setting may lack some. */
 type ArrayReads =
   | 'at'
   | 'entries'
@@ -121,7 +124,7 @@ type ArrayReads =
 type ListReads<T> = Pick<readonly T[], Extract<ArrayReads, keyof (readonly T[])>> & { readonly [index: number]: T }
 
 interface Counted<T> {
-  /** Of how many members this is true. */
+  /** Returns the number of members that satisfy the test. */
   count(test: (member: T, index: number) => boolean): number
 }
 
@@ -134,32 +137,39 @@ export type FamilyView<T> = { readonly [K in Id]: T } & { readonly [index: numbe
 export type FamilyDraft<T> = { [K in Id]: T } & { [index: number]: T } & Pick<readonly T[], Extract<ArrayReads, keyof (readonly T[])>> &
   Counted<T>
 
-/** Some of the fields of an element, with their values. */
+/** A subset of an element's fields, with the values to match. */
 export type Pattern<T> = T extends object ? { readonly [K in keyof T]?: T[K] } : never
 
-/** Looking for elements by what they hold depends on these elements only, whatever else the collection has. */
+/** A collection that supports queries by field. A query depends only on the matching elements, so it caches better than a loop. */
 export interface Searchable<T> {
-  /** The distinct elements whose fields have these values. */
+  /**
+   * Returns the distinct elements whose fields have these values.
+   *
+   * @example
+   * s.sent.where({ kind: 'vote', term: 2 }).length
+   */
   where<const P extends Pattern<T>>(pattern: P): readonly Matching<T, P>[]
 }
 
-/** Of a union, the members that can have these fields. */
+/** The members of a union that can match a pattern. */
 export type Matching<T, P> = T extends unknown ? (P extends Pattern<T> ? T : never) : never
 
+/** A bag in guards and properties. It reads like an array that includes duplicates; `has` and `count` compare by value. */
 export interface BagView<T> extends ListReads<T>, Searchable<T> {
   readonly size: number
   has(element: T): boolean
   count(element: T): number
 }
+/** A bag in `then`. `remove` removes one copy, and fails if there is none. */
 export interface BagDraft<T> extends BagView<T> {
   add(element: T): void
   remove(element: T): void
 }
 export interface FifoView<T> extends ListReads<T> {
   readonly length: number
-  /** The element at the front, if any. */
+  /** The first element, or `undefined` if the fifo is empty. */
   readonly first: T | undefined
-  /** Zero or one element: what a fifo channel can deliver next. Meant for `over`. */
+  /** A list of the first element, or an empty list. Return it from `over` to process the fifo in order. */
   readonly front: Iterable<T>
 }
 export interface FifoDraft<T> extends FifoView<T> {
@@ -168,6 +178,7 @@ export interface FifoDraft<T> extends FifoView<T> {
   /** Removes and returns the element at the front. The fifo must not be empty. */
   shift(): T
 }
+/** A set in guards and properties. Elements are compared by value. */
 export interface SetView<T> extends Iterable<T>, Searchable<T> {
   readonly size: number
   has(element: T): boolean
@@ -183,63 +194,116 @@ export interface AnyOf<T> {
   readonly '~anyOf': readonly T[]
 }
 
-/** Several initial values: the model starts in every combination of them. */
+/**
+ * Gives a cell several initial values. The model starts in every combination of the cells' initial values.
+ *
+ * @example
+ * state: () => ({ coin: cell(anyOf(['heads', 'tails'])) })
+ */
 export function anyOf<const T>(values: Iterable<T>): AnyOf<T> {
   return { '~anyOf': [...values] }
 }
 
-/** One value of any plain JSON shape. */
+/**
+ * Creates a slot that holds one plain JSON value. In `then`, assign it or mutate it in place.
+ *
+ * @example
+ * state: () => ({ counter: cell(0), leader: cell<number | null>(null) })
+ */
 export function cell<T>(initial: T | AnyOf<T>): CellSlot<T> {
   return { kind: 'cell', alternatives: isAnyOf(initial) ? initial['~anyOf'] : [initial] }
 }
 
-/** `count` cells, indexed from 0; `initial` may depend on the index. */
+/**
+ * Creates a family of `count` cells, which reads like an array. `initial` may be a function of the index.
+ *
+ * @example
+ * state: (c) => ({ node: cells(c.nodes, (i) => ({ term: 0, isLeader: i === 0 })) })
+ */
 export function cells<T>(count: number, initial: T | AnyOf<T> | ((index: Id) => T | AnyOf<T>)): FamilySlot<FamilyView<T>, FamilyDraft<T>> {
   return family(count, (index) => cell(typeof initial === 'function' ? (initial as (i: Id) => T | AnyOf<T>)(index) : initial))
 }
 
-/** What each member of a family starts with: the same, or by its index. */
+/** The initial elements of each collection in a family: one list for all, or a function of the index. */
 export type Contents<T> = Iterable<T> | ((index: Id) => Iterable<T>)
 
-/** A multiset: an unordered network, a pool of jobs. */
+/**
+ * Creates a multiset slot, such as a pool of jobs. It changes through `add` and `remove`, and insertion order does not matter.
+ *
+ * @example
+ * state: () => ({ jobs: bag(['build', 'test', 'test']) }),
+ * actions: (on) => ({ run: on.action({ over: (s) => s.jobs, then: (s, job) => s.jobs.remove(job) }) })
+ */
 export function bag<T>(initial: Iterable<T> = []): AccumulatorSlot<BagView<T>, BagDraft<T>> {
   return accumulator(bagKind, () => sorted(elementsOf(initial)), bagHandle)
 }
+/**
+ * Creates a family of `count` bags.
+ *
+ * @example
+ * state: (c) => ({ inbox: bags<string>(c.nodes) })
+ */
 export function bags<T>(count: number, initial: Contents<T> = []): FamilySlot<FamilyView<BagView<T>>, FamilyDraft<BagDraft<T>>> {
   return family(count, (index) => bag(contentsOf(initial, index)))
 }
 
-/** An ordered channel or queue. */
+/**
+ * Creates a queue slot. It changes through `push` and `shift`.
+ *
+ * @example
+ * state: () => ({ jobs: fifo([1, 2]) }),
+ * actions: (on) => ({ run: on.action({ over: (s) => s.jobs.front, then: (s) => { s.jobs.shift() } }) })
+ */
 export function fifo<T>(initial: Iterable<T> = []): AccumulatorSlot<FifoView<T>, FifoDraft<T>> {
   return accumulator(fifoKind, () => elementsOf(initial), fifoHandle)
 }
+/**
+ * Creates a family of `count` fifos.
+ *
+ * @example
+ * state: (c) => ({ channel: fifos<string>(c.nodes) })
+ */
 export function fifos<T>(count: number, initial: Contents<T> = []): FamilySlot<FamilyView<FifoView<T>>, FamilyDraft<FifoDraft<T>>> {
   return family(count, (index) => fifo(contentsOf(initial, index)))
 }
 
-/** A set: adding twice is adding once. */
+/**
+ * Creates a set slot. Elements are compared by value, and insertion order does not matter.
+ *
+ * @example
+ * state: () => ({ votes: set<{ from: number; to: number }>() })
+ */
 export function set<T>(initial: Iterable<T> = []): AccumulatorSlot<SetView<T>, SetDraft<T>> {
   return accumulator(setKind, () => elementsOfSet(initial), setHandle)
 }
+/**
+ * Creates a family of `count` sets.
+ *
+ * @example
+ * state: (c) => ({ seen: sets<number>(c.nodes, (i) => [i]) })
+ */
 export function sets<T>(count: number, initial: Contents<T> = []): FamilySlot<FamilyView<SetView<T>>, FamilyDraft<SetDraft<T>>> {
   return family(count, (index) => set(contentsOf(initial, index)))
 }
 
-/** A set that has few other elements than those it is said to be `among`, if any. */
+/** A set whose elements are mostly known in advance. `others` lists the elements that were not expected. */
 export interface KnownSet<T> extends SetDraft<T> {
   readonly others: readonly T[]
 }
+/** Creates a set slot whose expected elements, `among`, are each stored in a separate slot by the engine. */
 export function setAmong<T>(initial: Iterable<T>, among: Iterable<T>): AccumulatorSlot<KnownSet<T>, KnownSet<T>> {
   const known = elementsOf(among)
   return { kind: 'accumulator', type: knownSetKind(known), initial: () => elementsOfSet(initial), handle: setHandle, among: known }
 }
 
-/** Sets of messages that stay when they are delivered. */
+/** Creates a family of message sets in which a message stays after delivery. */
 export function inboxes<T>(count: number, initial: Contents<T>): FamilySlot<FamilyView<SetView<T>>, FamilyDraft<SetDraft<T>>> {
   return family(count, (index) => accumulator(inboxKind, () => elementsOfSet(contentsOf(initial, index)), setHandle))
 }
 
-/** A slot of one's own accumulator kind: `handle` builds what models see, on top of the kind's operations and queries. */
+/**
+ * Creates a slot of any accumulator kind. `handle` builds the object that model functions receive from the kind's operations and queries.
+ */
 export function accumulator<View, Draft>(
   type: AccumulatorKind,
   initial: () => Json,
@@ -255,15 +319,26 @@ export function composite<View, Draft>(
   return { kind: 'composite', parts, view }
 }
 
-/** `count` numbers from `first` on: `ids(3)` is 0, 1, 2, and `ids(2, 3)` is 3, 4, for clients that are numbered after servers. */
+/**
+ * Returns `count` consecutive IDs, starting at `first`.
+ *
+ * @example
+ * ids(3) // [0, 1, 2]
+ * ids(2, 3) // [3, 4], such as two clients numbered after three servers
+ */
 export function ids(count: number, first: number = 0): Id[] {
-  // Of a misspelt name: no slot and no action would come of it.
+  // Usually caused by a misspelt name. It would silently produce no slots or actions.
   for (const given of [count, first])
     if (given === undefined || Number.isNaN(Number(given))) fail('bad-model', `a number of slots or ids is ${given}`)
   return Array.from({ length: count }, (_, index) => (Number(first) + index) as Id)
 }
 
-/** A number that was computed, as an id: `id(to - servers)` is the place of a client that is numbered after the servers. */
+/**
+ * Validates a computed number and gives it the type `Id`.
+ *
+ * @example
+ * s.client[id(to - c.servers)].isDone = true
+ */
 export function id(number: number): Id {
   if (Number.isInteger(number) && number >= 0) return number as Id
   return fail('bad-model', `id(${number}): an id is a whole number of at least 0`)

@@ -1,4 +1,4 @@
-/** Where in a user's file something was thrown, as far as the stack tells it. */
+/** Finds the source location of an error in a user's file from its stack trace. */
 import { relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
@@ -15,7 +15,7 @@ const anonymousFrame = new RegExp(String.raw`^\s+at (?:async )?${position}$`)
 /** A frame of `eval` code has two positions, and does not match. */
 const namedFrame = new RegExp(String.raw`^\s+at (?!.*\(eval at ).*? \(${position}\)$`)
 
-/** The frames of a stack that are in files, innermost first. */
+/** Returns the stack frames that are in files, innermost first. */
 export function framesOf(error: Error): Frame[] {
   return (error.stack ?? '').split('\n').flatMap((text) => {
     const [, location, line = '', column = ''] = anonymousFrame.exec(text) ?? namedFrame.exec(text) ?? []
@@ -25,19 +25,22 @@ export function framesOf(error: Error): Frame[] {
   })
 }
 
-/** Monitors of models run in `properties`, predicates that people type run in the explorer, and what implementations say of a model in `traces/fuzz`. */
+/**
+ * The folders whose frames are not model code. Monitors run in `properties`, typed-in predicates in the explorer, and implementation
+ * adapters in `traces/fuzz`.
+ */
 const own = ['checker/', 'core/', 'properties/', 'tla/', 'reports/explorer/', 'traces/fuzz/'].map((folder) =>
   fileURLToPath(new URL(`../../${folder}`, import.meta.url)),
 )
 
-/** `file:line:column` of the model's code that an error was thrown in, or out of; '' where it came from elsewhere. */
+/** Returns `file:line:column` of the innermost frame of model code in an error's stack, or '' if there is none. */
 export function modelPlace(error: unknown): string {
   if (!(error instanceof Error)) return ''
   const frames = framesOf(error)
   const isOwn = ({ file }: Frame): boolean => own.some((folder) => file.startsWith(folder))
-  // Libraries call what they are given.
+  // Skips libraries, which only run on behalf of the model.
   const at = frames.findIndex((frame) => !isOwn(frame) && !/[\\/]node_modules[\\/]/.test(frame.file))
-  // The engine calls the model: what has no engine below it has called the engine.
+  // Model code is always called by the checker. A frame without one of ours below it belongs to the checker's caller.
   const frame = frames.slice(at).some(isOwn) ? frames[at] : undefined
   if (frame === undefined) return ''
   const path = relative(process.cwd(), frame.file)

@@ -1,17 +1,18 @@
-/** The state object that a model's functions receive, with its types. */
+/** The types of the state object that model functions receive, and the flattening of a layout into numbered slots. */
 import type { AccumulatorSlot, CellSlot, CompositeSlot, FamilySlot, Slot, SlotAccess } from './slots.ts'
 import { type SlotNode, StateObjects } from './state-view.ts'
 
+/** The slots of a model by name, as its `state` function returns them. */
 export type Layout = Readonly<Record<string, Slot<unknown, unknown>>>
 
 type View<S> = S extends Slot<infer V, unknown> ? V : never
 type Draft<S> = S extends Slot<unknown, infer D> ? D : never
 type CellKeys<L> = { [K in keyof L]: L[K] extends { kind: 'cell' } ? K : never }[keyof L]
 
-/** The state in guards, domains and properties: read only. Values are frozen; changing one throws. */
+/** The read-only state that guards, `over` and properties receive. A write stops the check. */
 export type StateView<L> = { readonly [K in keyof L]: View<L[K]> }
 
-/** The state in `then`: cells are assigned and mutated in place, accumulators change by their operations. */
+/** The mutable state that `then` receives. Assign cells or mutate them in place; change accumulators through their operations. */
 export type StateDraft<L> = { [K in CellKeys<L>]: Draft<L[K]> } & { readonly [K in Exclude<keyof L, CellKeys<L>>]: Draft<L[K]> }
 
 /** A state object with its types erased. */
@@ -20,13 +21,13 @@ export type StateObject = Record<string, unknown>
 /** One flattened slot, such as `node[2]` or `net.inbox[0]`. */
 export interface FlatSlot {
   readonly name: string
-  /** The name without the index; slots of one family share their values' table. */
+  /** The name without the index. The slots of one family share their value IDs. */
   readonly family: string
   readonly index: number | null
   readonly slot: CellSlot<unknown> | AccumulatorSlot<unknown, unknown>
 }
 
-/** A layout, flattened into numbered slots, and the way back from a `SlotAccess` to the object that models see. */
+/** A layout flattened into numbered slots, with factories for the state objects that model functions receive. */
 export interface StateShape {
   readonly slots: readonly FlatSlot[]
   /** Creates the state object for one call of a model function. */

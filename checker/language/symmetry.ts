@@ -1,6 +1,6 @@
 /**
- * Symmetry: processes that differ in nothing but their numbers. A model says which numbers these are, and where its state holds them. States
- * that become each other when such numbers are exchanged are then alike, and one of them stands for all.
+ * Symmetry declarations. A model lists the processes that differ only in their IDs, and annotates where its state holds those IDs. States
+ * that differ by a permutation of the IDs are then equivalent, and the search explores one of them.
  *
  * Source: Ip & Dill, Better Verification through Symmetry, Formal Methods in System Design 9, 1996.
  */
@@ -12,47 +12,52 @@ import { requireOptions } from '../../core/options.ts'
 import { kindOf } from './actions.ts'
 import type { FlatSlot, Layout } from './state.ts'
 
-/** The number that a process has after some have been exchanged; any other number stays as it is. */
+/** A permutation of process IDs. It maps any other number to itself. */
 export type Renaming = (number: number) => number
 
 /**
- * Where a value holds numbers of processes. `id`: it is one, or a list of them in an order that matters. `ids`: it is a list of them in ascending
- * order. A record says it of some fields; the others hold none. In a list, it is said of each element. A function renames any other value.
+ * An annotation of where a value holds process IDs.
+ *
+ * - `'id'`: an ID, or a list of IDs whose order matters.
+ * - `'ids'`: a list of IDs in ascending order.
+ * - `perId(...)`: one member per process.
+ * - A record: annotations for some fields, applied to each element if the value is a list. Other fields hold no IDs.
+ * - A function: applies a permutation to the value.
  */
 export type Names = 'id' | 'ids' | PerId | { readonly [field: string]: Names } | ((value: Json, to: Renaming) => Json)
 
-/** A family, a list or a record with a member for each process. */
+/** The annotation for a family, list or record with one member per process. */
 export interface PerId {
   readonly '~perId': Names
-  /** The process of the first member. */
+  /** The ID of the process that the first member belongs to. */
   readonly first: number
-  /** Where there is one for each two processes instead, row by row: how many processes there are. */
+  /** If there is one member per pair of processes, in row-major order, the number of processes. */
   readonly side?: number
 }
 
 export interface SymmetrySpec<L extends Layout> {
-  /** The processes that may be exchanged; or several lists, where only those of one list may. */
+  /** The interchangeable processes, or several lists of them if processes are interchangeable only within a list. */
   readonly ids: readonly number[] | readonly (readonly number[])[]
-  /** By slot, where it holds their numbers. Of a collection it is said of the elements, and of a network of the messages. */
+  /** Annotations by slot. For a collection, the annotation describes its elements; for a network, its messages. */
   readonly in: { readonly [K in keyof L]?: Names }
 }
 
-/** What becomes of states when processes are exchanged: all that the engine needs to know. */
+/** The action of permutations on states, in the form that the engine uses. */
 export interface Symmetry {
-  /** Any two processes of one list may be exchanged. */
+  /** Any two processes in one list are interchangeable. */
   readonly ids: readonly (readonly number[])[]
-  /** How messages name a process. */
+  /** Returns the name of a process for messages. */
   nameOf(id: number): string
-  /** What messages advise where the model is not symmetric. */
+  /** The advice in the error for a model that is not symmetric. */
   readonly remedy: string
-  /** Whether it is known from elsewhere that the model is symmetric, so that no state has to be compared with others. */
+  /** Whether symmetry is already established, so that the engine need not verify it. */
   readonly isCertain?: boolean
-  /** The slot that then has the value of this one. Those of one family go to one family. */
+  /** Returns the slot to which a permutation moves this slot's value. Slots of one family move to one family. */
   slot(slot: number, to: Renaming): number
-  /** What that value then is; of collections, only elements are asked for. */
+  /** Applies a permutation to a slot's value. For collections, the engine calls `element` instead. */
   value(slot: number, value: Json, to: Renaming): Json
   element(slot: number, element: Json, to: Renaming): Json
-  /** Whether a slot is a collection, and its elements are in an order that matters. */
+  /** Returns whether the order of a collection's elements matters, or `null` if the slot is not a collection. */
   collection(slot: number): 'ordered' | 'unordered' | null
   /** One sentence for each annotation that has not applied to any of the values renamed so far. */
   findUnusedAnnotations?(): readonly string[]
@@ -60,22 +65,27 @@ export interface Symmetry {
   readonly withNetworks?: Symmetry
 }
 
-/** Composite slots that know where their parts hold numbers of processes implement this. */
+/** Implemented by composite slots that supply the annotations of their own parts. */
 export interface NamedParts {
   names(message: Names): Readonly<Record<string, Names>>
 }
 
 /**
- * Says in `symmetry` that a family, a list or a record has a member for each process, and where a member holds numbers of processes.
+ * In `symmetry`, marks a family, list or record as having one member per process.
  *
- * @param first the process of the first member
- * @example symmetry: (c) => ({ ids: ids(c.servers), in: { server: perId({ votedFor: 'id' }) } })
+ * @param names where each member holds process IDs
+ * @param first the ID of the process that the first member belongs to
+ * @example
+ * symmetry: (c) => ({ ids: ids(c.servers), in: { server: perId({ votedFor: 'id' }) } })
  */
 export function perId(names: Names = {}, first: number = 0): PerId {
   return { '~perId': names, first }
 }
 
-/** @throws UserError `bad-model` where it is not said well */
+/**
+ * Builds the symmetry that a model declares.
+ * @throws UserError `bad-model` for an invalid declaration
+ */
 export function symmetryOf(model: string, layout: Layout, slots: readonly FlatSlot[], spec: SymmetrySpec<Layout> | Symmetry): Symmetry {
   if ('slot' in spec) return spec
   const where = `symmetry of model ${model}`
@@ -98,7 +108,7 @@ function declaredSymmetry(where: string, slots: readonly FlatSlot[], ids: Symmet
   const annotations = new Map<string, Annotation>()
   const named = slots.map(({ family, index, slot, name }) => {
     const names = byFamily.get(family) ?? {}
-    // Of a family, perId describes the slots; of any other slot, the value or each element.
+    // On a family, perId describes the slots. On any other slot, it describes the value or each element.
     const perId = index !== null && isPerId(names) ? names : null
     const kind = slot.kind === 'accumulator' ? slot.type.name : null
     if (byFamily.has(family) && kind !== null && collectionOrders[kind] === undefined)
@@ -187,7 +197,7 @@ function describeUnmoved(where: string, path: string): string {
   return `In the ${where}, perId moves no member of ${path}, because none belongs to one of the ids. If its first member is that of process n, write perId(..., n).`
 }
 
-/** A `Names` for one position in a slot. It renames values, and remembers whether it has ever fit one. */
+/** Applies a `Names` at one position in a slot, and records whether it has ever matched a value. */
 class Annotation {
   readonly #names: Names
   readonly #where: string

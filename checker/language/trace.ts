@@ -1,44 +1,46 @@
-/** A trace as data: a path of a model, from an initial state by named actions. Re-running it rebuilds every state. */
+/** The stored form of a trace: an initial state and a sequence of action calls. Replaying it rebuilds every state. */
 import type { Json } from '../../core/json.ts'
 import type { ConstantValue } from './constants.ts'
 import type { LivenessKind } from './properties.ts'
 
 export type Strategy = 'bfs' | 'dfs' | 'random' | 'pct'
 export type PropertyKind = 'always' | 'sometimes' | 'step' | 'deadlock' | LivenessKind
-/** What a trace shows: that a property is violated or witnessed, or, as a `path`, no more than that the model allows these steps. */
+/** The kind of property that a trace violates or witnesses, or `path` if it only shows that the steps are possible. */
 export type TraceKind = PropertyKind | 'path'
 
 export interface TraceStep {
   readonly action: string
-  /** The `each` argument, if the action has one, then the `over` argument, if it has one, then what its effect chose. */
+  /** The `each` argument and the `over` argument, if the action has them, followed by the choices of its effect. */
   readonly args: readonly Json[]
-  /** The node that acts; `null` for the environment. */
+  /** The acting process, or `null` for the environment. */
   readonly process: number | null
 }
 
 export interface Trace {
-  /** The version of the format; from 2 on, a document may hold what a drawing without the model takes. */
+  /** The format version. From version 2, a document may include the data needed to draw it without the model. */
   readonly schema: 1 | 2
   readonly model: string
   readonly constants: Readonly<Record<string, ConstantValue>>
   readonly bugs: readonly string[]
-  /** What has found it; `by-hand`: somebody chose the steps. */
+  /** The strategy that found the trace, or `by-hand` if a user chose the steps. */
   readonly strategy: Strategy | 'by-hand'
   readonly seed: number | null
-  /** The property that is violated in the last state (or, of kind `step`, by the last step; of a liveness kind, by the lasso; of kind `sometimes`, witnessed there). Empty for a `path`. */
+  /**
+   * The property that the trace violates or, for `sometimes`, witnesses: in its last state, by its last step, or as a lasso. Empty for a
+   * `path`.
+   */
   readonly property: string
   readonly kind: TraceKind
-  /** What is wrong, in a sentence; of a `path`, what it is for. */
+  /** A sentence that describes the violation, or the purpose of a `path`. */
   readonly message: string
-  /** The first state: slot name to value. */
+  /** The initial state, by slot name. */
   readonly initial: Readonly<Record<string, Json>>
   readonly steps: readonly TraceStep[]
   /**
-   * Where a lasso's loop begins, as a number of steps: the state after so many steps is also the last one, and the steps
-   * between are repeated for ever. Equal to the number of steps where the execution stops and nothing happens any more.
-   * Present for properties of whole executions, and for a `path` that comes back to where it was.
+   * The number of steps before a lasso's loop. The state after that many steps equals the last state, and the steps between them repeat
+   * forever. Equals `steps.length` if the execution stops. Present for liveness properties, and for a `path` that ends in a loop.
    */
   readonly loop?: number
-  /** `false` where the fairness that actions declare was left aside; absent otherwise. */
+  /** `false` if the check ignored the model's fairness assumptions; absent otherwise. */
   readonly fairness?: false
 }

@@ -136,8 +136,9 @@ export abstract class View implements ProxyHandler<object> {
 }
 
 /**
- * Replacements for the array methods that search by identity. A state does not record which of its objects were once the same one, or the same as
- * a constant. If such an object is missed by identity but found by value, the answer on plain data depends on that history, so the call fails.
+ * Replacements for the array methods that search by identity. A state does not record which of its objects were once the same one, or the
+ * same as a constant. If such an object is missed by identity but found by value, the result on plain data depends on that history, so the
+ * call fails unless the view can rule that out.
  */
 const checkedSearches = new Map<unknown, unknown>(
   (

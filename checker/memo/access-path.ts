@@ -1,25 +1,28 @@
-/** Places inside of what slots hold. There is one object for each, so that a look there finds the number of its probe at once. */
+/**
+ * Paths into the values of slots. Each path is interned as one object that caches its probe IDs, so recording a read needs no lookup by
+ * key.
+ */
 
-/** The slot of data that is not part of the state: looking at it tells nothing. */
+/** The slot number of data outside the state. Reads of such data are not recorded. */
 export const nobody = -1
 
 const unknown = -1
 
 export class Place {
-  /** Tells it from all others of its slot. */
+  /** Unique among the paths of one slot. */
   readonly id: number
   readonly slot: number
   readonly path: readonly string[]
-  /** The numbers of the probes for a look of each kind, once there was one. */
+  /** The probe ID for each kind of read, or -1 before the first such read. */
   peek: number = unknown
   keys: number = unknown
   whole: number = unknown
-  /** By other place, the probe for whether the two have equal values. */
+  /** Maps another path to the probe that compares the values at the two paths. */
   equalities: Map<Place, number> | null = null
-  /** In a step property, the same place on the other side of the step. */
+  /** In a step property, the same path on the other side of the step. */
   twin: Place | null = null
   #dotted: string | null = null
-  /** How many places the slot has. */
+  /** The counter for `id`, shared by all paths of a slot. */
   readonly #count: { places: number }
   readonly #members: Map<string, Place> = new Map()
 
@@ -30,7 +33,7 @@ export class Place {
     this.path = path
   }
 
-  /** The path as messages have it. */
+  /** The path as error messages show it. */
   get dotted(): string {
     this.#dotted ??= this.path.join('.')
     return this.#dotted

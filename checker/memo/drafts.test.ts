@@ -1,4 +1,4 @@
-/** What `then` does to cells by assigning, moving and changing parts, which small and large values must survive alike. */
+/** Assigning, moving and mutating parts of cells in `then` must have the same result as in plain JavaScript, for small and large values. */
 import { describe, expect, it } from 'vitest'
 import { canonicalKey, type Json } from '../../core/json.ts'
 import { check } from '../check.ts'
@@ -19,7 +19,7 @@ interface Cells {
   o: Node
 }
 
-/** Values of more parts than are told apart are handled as wholes. */
+/** Large values test the fallback to tracking a whole slot. */
 const sizes = [
   ['two small values', 1, 1],
   ['a large and a small value', 40, 1],
@@ -200,7 +200,7 @@ describe.each(sizes)('with %s,', (_, first, second) => {
   })
 })
 
-describe('changes in place of', () => {
+describe('in-place mutation of', () => {
   it.each<[string, number[], (list: number[]) => void]>([
     [
       'push',
@@ -379,7 +379,7 @@ describe('changes in place of', () => {
     ['an array beyond its end', (list) => Object.assign(list, { 4: 1 })],
     ['an array by `delete`', (list) => delete list[1]],
     ['the length of an array to more', (list) => Object.assign(list, { length: 3 })],
-  ])('%s is refused, as it leaves a hole', (_, change) => {
+  ])('%s is rejected, because it leaves a hole', (_, change) => {
     const model = defineModel({
       name: 'm',
       about: '',
@@ -398,7 +398,7 @@ describe('changes in place of', () => {
 })
 
 describe('an action', () => {
-  it('that changes one member leaves the others of each value as they are', () => {
+  it('that changes one member preserves the other members of each value', () => {
     const model = defineModel({
       name: 'm',
       about: '',
@@ -418,7 +418,7 @@ describe('an action', () => {
     expect(result.distinct).toBe(6)
   })
 
-  it('that assigns a member runs once, whatever that was before', () => {
+  it('that overwrites members runs once for all their previous values', () => {
     let runs = 0
     const model = defineModel({
       name: 'm',
@@ -441,7 +441,7 @@ describe('an action', () => {
     expect(runs).toBe(1)
   })
 
-  it('that assigns a member what it is has no other outcome than one that does nothing', () => {
+  it('that assigns a member its current value produces no new state', () => {
     const model = defineModel({
       name: 'm',
       about: '',
@@ -460,7 +460,7 @@ describe('an action', () => {
     expect(check(model)).toMatchObject({ distinct: 1, generated: 2 })
   })
 
-  it('sends the value that a part has then, not the one that it has later', () => {
+  it('sends the value that a part has at the time of the call', () => {
     const model = defineModel({
       name: 'm',
       about: '',
@@ -500,7 +500,7 @@ function modelOf(change: (s: Cells) => void, first: number, second: number): Mod
   })
 }
 
-/** What plain JavaScript makes of it. */
+/** Returns the result of the change on plain objects. */
 function outcome(change: (s: Cells) => void, first: number, second: number): Json {
   const cells = { v: node(1, first), o: node(2, second) }
   change(cells)

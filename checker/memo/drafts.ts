@@ -1,9 +1,9 @@
 /**
- * Values of cells as `then` sees them: mutable copies behind proxies that tell what is read and remember what is set. An
- * action that looks at two fields and sets a third then has one outcome for all values that agree on those two: a patch,
- * which is applied to whatever the rest of the value is.
+ * The values of cells as `then` receives them: lazy mutable copies behind proxies that record reads and writes. An effect that reads two
+ * fields and sets a third yields a patch, which is valid for every value that agrees on those two fields.
  *
- * Not immer here: its drafts of several values do not survive being moved into one another, and count every copy as a read.
+ * Immer is not used because its drafts of several values cannot be moved into one another, and because copying a draft would count as
+ * reading it.
  */
 import { UserError } from '../../core/errors.ts'
 import { type Json, plain, type Reveal } from '../../core/json.ts'
@@ -12,43 +12,44 @@ import { View } from '../language/view.ts'
 import { nobody, Place } from './access-path.ts'
 import type { TermTable } from './terms.ts'
 
-/** Sets the member at a path to a value, given as a term, removes it, or cuts an array to a length. */
+/** Sets the member at a path to a term, removes it, or sets the length of an array. */
 export type DraftChange =
   | { readonly path: readonly string[]; readonly set: number }
   | { readonly path: readonly string[]; readonly remove: true }
   | { readonly path: readonly string[]; readonly length: number }
 
-/** Changes of which none is inside of what another one replaces, so that their order does not matter. */
+/** The changes to one cell. None lies inside a member that another replaces, so their order does not matter. */
 export interface DraftChanges {
   readonly all: readonly DraftChange[]
-  /** Equal only for equal changes that were made in the same order. */
+  /** Equal keys imply equal changes. Equal changes made in another order may have different keys. */
   readonly key: string
-  /** Whether what was read shows that the value is another one afterwards. */
+  /** Whether the read set alone proves that the changes alter the value. */
   readonly isEvident: boolean
 }
 
-/** Is told of every look at what the state held when `then` began. */
+/** Receives every read of the values that the state had when the effect began. */
 export interface DraftReads {
-  /** A look at a member: a primitive, or only the kind of value (with its length, for arrays). */
+  /** Records a shallow read: a primitive's value, or the kind of an object and the length of an array. */
   peek(place: Place): void
   wasPeeked(place: Place): boolean
   keys(place: Place): void
   whole(place: Place): void
   /** See `SharingDetector.assumeUnshared`. */
   assumeUnshared(createError: () => Error): boolean
-  /** A look at a member that a value, as it is now, has not. */
+  /** Records the read of a member that the current value does not have. */
   missing(place: Place, name: string, value: object): void
 }
 
 type Members = Record<string, unknown>
 
+/** The drafts of one run of an effect. */
 export class Drafts {
   readonly reads: DraftReads
-  /** By the copies that stand in other copies. */
+  /** Maps each working copy to its draft. Copies contain other copies, never proxies of drafts. */
   parts: Map<unknown, Part> = new Map()
-  /** Those of which a member was assigned or deleted. */
+  /** The drafts in which a member was assigned or deleted. */
   readonly touched: Part[] = []
-  /** The number of the run. */
+  /** Counts runs, so that a draft from an earlier run can be rejected. */
   run = 0
   /** The objects that were assigned to a cell or to a part of one in this run. */
   readonly stored: object[] = []
@@ -59,7 +60,7 @@ export class Drafts {
     this.#terms = terms
   }
 
-  /** Forgets everything: another run begins. */
+  /** Invalidates all drafts for a new run. */
   clear(): void {
     this.run++
     this.stored.length = 0
@@ -67,12 +68,12 @@ export class Drafts {
     this.touched.length = 0
   }
 
-  /** The draft of the value at a place. */
+  /** Returns a draft of the value at a path. */
   open(place: Place, value: object): object {
     return new Part(this, place, value).proxy
   }
 
-  /** A copy to work on of data that belongs to nobody, such as a constant that a model assigns and then changes. */
+  /** Returns a draft of data outside the state, such as a constant that an effect assigns and then changes. */
   adopt(value: object): object {
     return this.open(new Place(nobody), value)
   }
@@ -87,7 +88,7 @@ export class Drafts {
     return this.partOf(value) !== undefined || [...this.parts.values()].some(({ copy }) => Object.values(copy).includes(value))
   }
 
-  /** What was changed inside of a draft. */
+  /** Returns the changes made inside a cell's draft. `where` names the cell in errors. */
   changes(draft: object, where: string): DraftChanges {
     const root = this.partOf(draft)
     const all: DraftChange[] = []
@@ -101,13 +102,13 @@ export class Drafts {
     return { all, key, isEvident }
   }
 
-  /** The data behind a part of the state as it is now; reading it whole. */
+  /** Returns the current data behind a draft, and records a read of all of it. */
   readonly reveal: Reveal = (value) => {
     const part = this.#find(value)
     return part === undefined ? undefined : this.#settled(part, new Set())
   }
 
-  /** The part of which a value is the draft. */
+  /** Returns the node behind a draft proxy, or `undefined` for any other value. Fails for a draft of an earlier run. */
   partOf(value: unknown): Part | undefined {
     const part = View.of(value)
     if (!(part instanceof Part) || part.drafts !== this) return undefined
@@ -128,12 +129,12 @@ export class Drafts {
     return false
   }
 
-  /** Adds the changes of members of a part. Returns their key. */
+  /** Appends the changes to a node's direct members, and returns their key. */
   #addChanges({ place, copy, assigned, isArray }: Part, where: string, changes: DraftChange[]): string {
     let text = ''
     if (isArray) {
       const { length } = copy as unknown as unknown[]
-      // A hole is refused, in the words of `plain`.
+      // `plain` throws the error for a hole.
       for (let i = 0; i < length; i++) if (copy[i] === undefined) plain(copy[i], `${[where, ...place.path].join('.')}[${i}]`)
       text += `${place.id}#${length} `
       changes.push({ path: place.path, length })
@@ -170,7 +171,7 @@ export class Drafts {
 
 const none: Set<string> = new Set()
 
-/** The draft that a part is still in where it was when `then` began, if it is. */
+/** Returns the root draft of a node, or `null` if the node or an ancestor was moved or replaced. */
 function rootOf(part: Part): Part | null {
   let { parent } = part
   let inner = part
@@ -182,18 +183,18 @@ function rootOf(part: Part): Part | null {
   return inner
 }
 
-/** A part of the state: where it was when `then` began, and a copy whose members are copied when they are looked at. */
+/** The draft of one object: its original path and value, and a shallow copy whose members are copied on first read. */
 class Part extends View {
   readonly drafts: Drafts
   readonly place: Place
   readonly value: object
   readonly copy: Members
-  /** The part that it is a member of. */
+  /** The node that originally contained it, under `name`. */
   readonly parent: Part | null
   readonly name: string
-  /** Members that are no longer what the state says. */
+  /** The members that were assigned or deleted. Reading them does not read the state. */
   assigned: Set<string> = none
-  /** Whether a member was assigned, of it or of a part that was inside of it. */
+  /** Whether a member of this node or of an original descendant was assigned or deleted. */
   isChanged = false
   readonly #run: number
 
@@ -205,7 +206,7 @@ class Part extends View {
     this.#run = drafts.run
     this.place = place
     this.value = value
-    // Not `slice`, which takes twenty times as long for a frozen array.
+    // `slice` takes twenty times as long on a frozen array.
     this.copy = (this.isArray ? [...(value as unknown[])] : { ...value }) as Members
     drafts.parts.set(this.copy, this)
   }
@@ -249,7 +250,7 @@ class Part extends View {
   #member(key: string): unknown {
     const { copy, drafts } = this
     this.requireCurrent()
-    // Methods and the length of an array are no members; the length is known from the look at the array.
+    // Methods are not data, and the length was recorded when the array was reached.
     if (this.isArray && (key === 'length' || !Object.hasOwn(copy, key))) return copy[key]
     this.#look(key)
     const value = copy[key]
@@ -262,7 +263,7 @@ class Part extends View {
     return inner.proxy
   }
 
-  /** What was there does not matter: whether a step changes the state is found out when its effect is known. */
+  /** Does not read the old value. The engine determines later whether the step changed the state. */
   protected write(key: string, value: unknown): void {
     if (this.isArray && key !== 'length' && Number.isNaN(Number(key)))
       fail('not-plain-data', `assigns "${key}" of an array, which keeps only its elements; use a record for named members`)

@@ -1,4 +1,4 @@
-/** Integers by row and column, 0 where none was set. Rows come as they are needed, and each stands in one place in memory. */
+/** A row-major matrix of integers with a fixed width. Rows are allocated on demand, and unset entries are 0. */
 import { extended } from '../../core/growing-array.ts'
 
 export class Sheet {
@@ -30,7 +30,7 @@ export class Sheet {
     return at < this.#cells.length ? (this.#cells[at] as number) : 0
   }
 
-  /** What is too large for a cell is not kept. */
+  /** Ignores a value that is too large for the element type. */
   set(row: number, column: number, value: number): void {
     if (value > this.#largest) return
     const at = this.#width * row + column

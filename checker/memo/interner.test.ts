@@ -6,7 +6,7 @@ import { CollectionInterner, PlainInterner } from './interner.ts'
 const value = fc.jsonValue({ maxDepth: 2 }).map((each) => each as Json)
 
 describe('an interner', () => {
-  it('numbers distinct values in order of first appearance, and equal ones alike', () => {
+  it('assigns IDs in order of first appearance, and the same ID to equal values', () => {
     fc.assert(
       fc.property(fc.array(value), (values) => {
         const interner = new PlainInterner()
@@ -31,7 +31,7 @@ describe('an interner', () => {
     expect(Object.isFrozen(first.b)).toBe(true)
   })
 
-  it('numbers nothing that it refuses', () => {
+  it('assigns no ID to a value that it rejects', () => {
     const interner = new PlainInterner()
     expect(() => interner.idOf([1, undefined], 'n')).toThrow('n[1] is undefined')
     expect(interner.size).toBe(0)
@@ -39,8 +39,8 @@ describe('an interner', () => {
   })
 })
 
-it('numbers collections as it would any other lists, and gives them back frozen', () => {
-  // More than ten elements, so that the numbers of two can look like that of one.
+it('CollectionInterner assigns the same IDs as PlainInterner and returns frozen lists', () => {
+  // More than ten elements, so that the IDs 1 and 2 could be confused with 12.
   const element = fc.oneof(fc.nat(12), fc.constantFrom('1', '1,2', null, [], [1], { a: 1, b: 2 }, { b: 2, a: 1 }))
   fc.assert(
     fc.property(fc.array(fc.array(element, { maxLength: 2 }), { minLength: 100, maxLength: 200 }), (lists) => {

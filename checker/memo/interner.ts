@@ -1,25 +1,25 @@
-/** Numbers plain data: whatever a model's function returns, as what it stands for. */
+/** Interners that map plain data to dense integer IDs. They accept the proxies that model functions return. */
 import { Interner } from '../../core/interner.ts'
 import { canonicalKey, frozen, type Json, type Reveal, revealed } from '../../core/json.ts'
 import type { TermPatch } from './patches.ts'
 import type { TermTable } from './terms.ts'
 
-/** Keeps the objects: for arguments, elements and the values of accumulators, which functions get as they are. */
+/** Interns arguments, elements and the values of monitors. Retains the objects, because model functions receive them directly. */
 export class PlainInterner extends Interner<Json> {
   constructor() {
     super((value) => canonicalKey(value))
   }
 
-  /** @throws UserError `not-plain-data`, naming `path` and what is inside */
+  /** @throws UserError `not-plain-data`, naming `path` and the offending member */
   idOf(value: unknown, path: string = 'value', reveal?: Reveal): number {
     const data = revealed(value, path, reveal)
     const key = canonicalKey(data, path)
-    // Most values are known, and freezing them takes longer than finding them.
+    // Most values are already interned, and freezing is slower than a lookup.
     return this.known(key) ?? this.add(key, frozen(data, key))
   }
 }
 
-/** Knows bags, fifos and sets by the numbers of their elements: a text of all that is in one takes longer to make and to look up. */
+/** Interns bags, fifos and sets by the IDs of their elements, which makes a shorter key than their JSON text. */
 export class CollectionInterner {
   readonly #elements: PlainInterner
   readonly #ids: Map<string, number> = new Map()
@@ -34,7 +34,7 @@ export class CollectionInterner {
     return this.#values.length
   }
 
-  /** @throws UserError `not-plain-data`, naming `path` and what is inside of the element */
+  /** @throws UserError `not-plain-data`, naming `path` and the offending member */
   idOf(elements: unknown, path?: string, reveal?: Reveal): number {
     const numbers: number[] = []
     for (const element of elements as readonly unknown[]) numbers.push(this.#elements.idOf(element, path, reveal))
@@ -50,7 +50,7 @@ export class CollectionInterner {
   }
 }
 
-/** Keeps terms: for the values of cells, of which functions read and change parts. */
+/** Interns the values of cells as terms, so that parts of them can be read and patched without building objects. */
 export class TermInterner {
   readonly #terms: TermTable
   readonly #ids: Interner<number> = new Interner((term) => term)
@@ -63,12 +63,12 @@ export class TermInterner {
     return this.#ids.size
   }
 
-  /** @throws UserError `not-plain-data`, naming `path` and what is inside */
+  /** @throws UserError `not-plain-data`, naming `path` and the offending member */
   idOf(value: unknown, path?: string, reveal?: Reveal): number {
     return this.#ids.id(this.#terms.of(value, path, reveal))
   }
 
-  /** The id of a value after a patch. */
+  /** Returns the ID of a value after a patch. */
   patched(id: number, patch: TermPatch): number {
     return this.#ids.id(patch.apply(this.termOf(id)))
   }

@@ -1,7 +1,12 @@
 /**
- * Leaves by what they depend on. By whole slots at first: a decision tree, and in front of it, where the slots concerned have few values, a flat
- * table indexed by those values side by side, which answers with a single load. Once there are many leaves, by the parts of slots that were read
- * as well: many more states agree on those, but they take longer to look at. Where whole slots hardly ever come again, by parts alone.
+ * A cache from states to leaves (non-negative integers), keyed by read sets. It has three levels, from fastest to most general:
+ *
+ * 1. A flat table indexed by the packed value IDs of all slots read so far, if they fit in `bitsMax` bits. A hit costs one load.
+ * 2. A trie over whole slots.
+ * 3. A trie over the parts of slots that were read, added once there are many leaves. Many more states agree on parts, but probes cost
+ * more.
+ *
+ * A hit at one level fills the levels above it. Levels 1 and 2, or level 3, are switched off if they almost always miss.
  */
 import { isUserError } from '../../core/errors.ts'
 import { GrowingArray } from '../../core/growing-array.ts'
@@ -12,15 +17,18 @@ import { type Trie, wholeSlots } from './trie.ts'
 
 const bitsMax = 18
 
-/** Tests set these lower, to see small models remembered by parts. */
+/** Tuning for level 3. Tests lower these values to exercise it with small models. */
 export const parting: { leaves: number; missesPerReview: number } = {
-  /** More slow down the start of a search, while other threads wait. Fewer cost `raft-membership` time and memory. */
+  /**
+   * The number of leaves at which level 3 starts. More slows down the start of a search, while other threads wait; fewer costs
+   * `raft-membership` time and memory.
+   */
   leaves: 128,
-  /** Many, since in a young search most combinations of slots are new, also those that will come again. */
+  /** Large, because early in a search most combinations of slot values are new, including those that will recur. */
   missesPerReview: 2 ** 14,
 }
 
-/** What it takes to find a leaf by parts is a small part of what it takes to make it. */
+/** The miss rate at which a level is switched off. It is high because a lookup costs far less than computing a leaf. */
 const nearlyNone = 0.85
 
 export class Lookup {
@@ -28,27 +36,27 @@ export class Lookup {
   readonly #probes: Probes
   readonly #sizeOf: (slot: number) => number
   #root: number
-  /** Every slot that a leaf has depended on so far. */
+  /** Every slot that any leaf has depended on. */
   #slots: number[] = []
   #widths: number[] = []
-  /** Slot and shift, in turn. */
+  /** Pairs of slot and bit shift, for the index into the table. */
   #fields: Int32Array = new Int32Array(0)
-  /** The first of the slots, which is not shifted. */
+  /** The first slot, whose shift is 0. */
   #first = 0
-  /** Leaf plus 1, or 0; `null` where the slots have too many values. */
+  /** Holds the leaf plus 1, or 0 for a miss. `null` if the slots have too many values. */
   #table: Int32Array | null = null
-  /** How often a leaf was found by parts. */
+  /** The number of hits at level 3. */
   foundByParts = 0
   #leaves = 0
   #partsRoot = -1
-  /** Whether it pays to look by whole slots before looking by parts. */
+  /** Decides whether the levels by whole slots are worth trying first. */
   readonly #inFront: MemoPolicy = new MemoPolicy(true, nearlyNone, parting.missesPerReview)
   readonly #byParts: MemoPolicy = new MemoPolicy(true, nearlyNone)
-  /** What the trie by parts leads to: a leaf, and the number of the slots that it depends on, in turn. */
+  /** The entries of level 3: pairs of a leaf and the ID of the list of slots that it depends on. */
   readonly #parted: GrowingArray = new GrowingArray(Int32Array, 0)
   readonly #slotLists: Interner<readonly number[]> = new Interner((slots) => slots.join())
 
-  /** `sizeOf` tells how many values a slot has had so far. */
+  /** @param sizeOf returns the number of distinct values that a slot has had so far */
   constructor(trie: Trie, probes: Probes, sizeOf: (slot: number) => number) {
     this.#trie = trie
     this.#probes = probes
@@ -60,7 +68,9 @@ export class Lookup {
     return this.#table?.byteLength ?? 0
   }
 
-  /** Whether leaves must hold for all states that agree on the parts that were read, and not only for those that agree on whole slots. */
+  /**
+   * Whether level 3 is active. A recorded leaf must then be valid for all states that agree on its probes, not only on their whole slots.
+   */
   get goesByParts(): boolean {
     return this.#partsRoot >= 0 && this.#byParts.on
   }
@@ -69,7 +79,7 @@ export class Lookup {
     return this.#inFront.on || !this.#byParts.on
   }
 
-  /** The leaf for a state, or -1. */
+  /** Returns the leaf for a state, or -1. */
   find(state: Int32Array): number {
     if (!this.#goesBySlots) return this.#behind(-1, state)
     this.#inFront.lookups++
@@ -85,21 +95,21 @@ export class Lookup {
     return leaf
   }
 
-  /** Remembers a leaf by the probes that it depends on, in an order that what was read before decides. */
+  /** Caches a leaf under its read set. Each probe in `reads` must be determined by the values of the probes before it. */
   record(reads: readonly number[], state: Int32Array, leaf: number): void {
     const slots = this.#probes.slotsOf(reads)
     this.#bySlots(slots, state, leaf)
     if (this.goesByParts) this.#recordParts(reads, state, leaf, slots)
-    // The leaf itself was not made for that.
+    // Level 3 starts with the next leaf, because this one may be valid only for whole slots.
     if (++this.#leaves === parting.leaves) this.#partsRoot = this.#trie.root()
   }
 
-  /** To be called when there are new values, before a state has one of them. */
+  /** Resizes the table. Call it after new values are interned and before a state with one of them is looked up. */
   adapt(): void {
     if (this.#slots.some((slot, i) => this.#sizeOf(slot) > 2 ** (this.#widths[i] as number))) this.#arrange()
   }
 
-  /** What was found by whole slots, or else is found by parts. */
+  /** Returns `found` if it is a hit by whole slots, and otherwise tries level 3. */
   #behind(found: number, state: Int32Array): number {
     if (found >= 0 || !this.goesByParts) return found
     this.#inFront.miss(this.#inFront.lookups)
@@ -125,7 +135,7 @@ export class Lookup {
       this.#trie.record(this.#partsRoot, path, this.#probes, state, at)
     } catch (error) {
       if (!isUserError(error)) throw error
-      // A function that has come to read some slot whole reads in another order than before.
+      // A function that has switched to tracking a whole slot reads in a new order, so the old trie is discarded.
       this.#partsRoot = this.#trie.root()
       this.#trie.record(this.#partsRoot, path, this.#probes, state, at)
     }

@@ -1,4 +1,4 @@
-/** Remembered outcomes never change what is found: hand-made cases that random models hardly meet. */
+/** Caching must never change a result. These hand-written cases cover what random models rarely reach. */
 import { describe, expect, it } from 'vitest'
 import { check } from '../check.ts'
 import { defineModel } from '../define-model.ts'
@@ -19,7 +19,7 @@ const counts = ({ distinct, generated, depth, levels, terminal, outside, actions
   actions,
 })
 
-/** Same counts with and without memory, with and without the purity check, and by the reference explorer. */
+/** Expects the reference explorer's counts, with and without the cache and the purity check. */
 function expectSame(model: Model): CheckResult {
   const options = { maxViolations: Number.POSITIVE_INFINITY }
   const remembered = check(model, options)
@@ -29,8 +29,8 @@ function expectSame(model: Model): CheckResult {
   return remembered
 }
 
-describe('outcomes are remembered', () => {
-  it('per process and per argument', () => {
+describe('the transition cache', () => {
+  it('is correct for actions with each and over arguments', () => {
     expectSame(
       defineModel({
         name: 'm',
@@ -59,7 +59,7 @@ describe('outcomes are remembered', () => {
     )
   })
 
-  it('for actions of the environment beside those of processes, in the order of the model', () => {
+  it('is correct for environment and process actions together, and keeps their order', () => {
     const result = expectSame(
       defineModel({
         name: 'm',
@@ -93,7 +93,7 @@ describe('outcomes are remembered', () => {
     expect(Object.keys(result.actions)).toEqual(['tick', 'own', 'crash'])
   })
 
-  it('for domains that are bags, sets and fifos returned as they are, and choose which', () => {
+  it('is correct when over returns a bag, set or fifo itself, also one chosen by the state', () => {
     expectSame(
       defineModel({
         name: 'm',
@@ -145,7 +145,7 @@ describe('outcomes are remembered', () => {
     )
   })
 
-  it('for domains made of several collections, generators, and nested data', () => {
+  it('is correct when over combines collections, is a generator, or lists nested data', () => {
     expectSame(
       defineModel({
         name: 'm',
@@ -182,7 +182,7 @@ describe('outcomes are remembered', () => {
     )
   })
 
-  it('once for equal elements of a domain, also where their keys stand in another order', () => {
+  it('counts equal elements of over once, regardless of key order', () => {
     const result = expectSame(
       defineModel({
         name: 'm',
@@ -203,7 +203,7 @@ describe('outcomes are remembered', () => {
     expect(result).toMatchObject({ distinct: 4, generated: 1 + 4 * 3 })
   })
 
-  it('for elements of every kind, null and arrays among them, with and without a static argument', () => {
+  it('is correct for null, array and other arguments, with and without each', () => {
     expectSame(
       defineModel({
         name: 'm',
@@ -235,7 +235,7 @@ describe('outcomes are remembered', () => {
     )
   })
 
-  it('where an action changes what decides which of the next are enabled', () => {
+  it('is correct when an action changes which others are enabled', () => {
     expectSame(
       defineModel({
         name: 'm',
@@ -273,7 +273,7 @@ describe('outcomes are remembered', () => {
     )
   })
 
-  it('for more than 64 actions', () => {
+  it('is correct for more than 64 actions', () => {
     const result = expectSame(
       defineModel({
         name: 'm',
@@ -297,7 +297,7 @@ describe('outcomes are remembered', () => {
     expect(result.actions['a69']).toEqual({ taken: 2, enabled: 2 })
   })
 
-  it('for a function that reads more parts than are told apart, of one slot and of many', () => {
+  it('is correct for functions that read many parts of one slot, or many slots', () => {
     expectSame(
       defineModel({
         name: 'm',
@@ -332,7 +332,7 @@ describe('outcomes are remembered', () => {
     )
   })
 
-  it('for a function that reads few parts of most values and many of some', () => {
+  it('is correct for a function that reads few parts of most values and many parts of some', () => {
     expectSame(
       defineModel({
         name: 'm',
@@ -356,7 +356,7 @@ describe('outcomes are remembered', () => {
     )
   })
 
-  it('until that does not pay: a model in which every action reads everything', () => {
+  it('is correct when every action reads the whole state', () => {
     const model = defineModel({
       name: 'm',
       about: '',
@@ -379,7 +379,7 @@ describe('outcomes are remembered', () => {
     expect(counts(check(model, { memoize: false, checkPurity: false }))).toEqual(counts(remembered))
   })
 
-  it('and functions run a few times where states are many', () => {
+  it('calls each function only once per distinct input in a large state space', () => {
     const model = defineModel({
       name: 'm',
       about: '',
@@ -397,11 +397,11 @@ describe('outcomes are remembered', () => {
     })
     const result = check(model, { checkPurity: false })
     expect(result.distinct).toBe(5 ** 6)
-    // 5 guards and 4 effects for each of 6 processes, 5 judgements.
+    // 5 guards and 4 effects for each of 6 processes, and 5 property checks.
     expect(result.modelRuns).toBeLessThanOrEqual(6 * 9 + 5)
   })
 
-  it('and a function that reads one value whole runs once per value, however many states share it', () => {
+  it('calls a function that reads a whole value once per value, not once per state', () => {
     const model = defineModel({
       name: 'm',
       about: '',
@@ -427,13 +427,13 @@ describe('outcomes are remembered', () => {
     })
     const result = check(model, { checkPurity: false })
     expect(result.distinct).toBe(6 * 2 ** 12)
-    // `overflow` once per mask; 2 guards and 1 effect per bit; 6 guards and 5 effects of `tick`, 6 judgements.
+    // `overflow` once per mask; 2 guards and 1 effect per bit; 6 guards and 5 effects of `tick`; 6 property checks.
     expect(result.modelRuns).toBeLessThanOrEqual(2 ** 12 + 12 * 3 + 17)
   })
 })
 
 describe('identity', () => {
-  it.each([2, 40])('of equal parts does not show, also where they are one object, among %i', (count) => {
+  it.each([2, 40])('differs between %i equal parts of a cell, even if they were one object', (count) => {
     const same = { x: 1 }
     const model = defineModel({
       name: 'm',

@@ -1,6 +1,15 @@
 /**
- * A function of the model that runs once per distinct input: its outcomes are remembered by what it read. On its first inputs, and on a
- * sample of the later ones, it runs twice, so that an impure one is caught. Where nearly every input is new, remembering stops.
+ * The transition cache: runs a model function once per distinct input, where the input is the values of the probes that it read.
+ *
+ * Invariants:
+ * - A function is deterministic and reads the state only through the tracker. Two states that agree on a run's read set therefore produce
+ *   the same reads, in the same order, and the same result.
+ * - A cached result is valid for every state that agrees on its read set. The front cache uses the enclosing whole slots, a stricter key.
+ * - When a function starts to track a slot as a whole, its read order changes, so its trie by parts is replaced.
+ * - Errors are never cached.
+ *
+ * To detect impure functions, the first inputs and a sample of later ones are run twice. Caching is switched off if almost every input is
+ * new.
  */
 import { isUserError, UserError } from '../../core/errors.ts'
 import { blameModel } from '../language/blame.ts'
@@ -9,21 +18,24 @@ import type { Probes } from './projections.ts'
 import type { Coarse, Tracker } from './tracking.ts'
 import { type Trie, wholeSlots } from './trie.ts'
 
+/** The tables and the tracker that a group of cached functions share. Only one of these functions can run at a time. */
 export interface MemoContext {
-  /** Outcomes by the parts of the state that were read. */
+  /** Results keyed by the parts of the state that were read. */
   readonly trie: Trie
-  /** The same by whole slots: coarser, and many times faster to look up. */
+  /** Results keyed by whole slots. It has fewer hits than `trie`, but lookups are many times faster. */
   readonly front: Trie
   readonly probes: Probes
   readonly tracker: Tracker
   readonly checkPurity: boolean
   /** Whether the model's code visibly catches errors. Every input is then checked for writes to frozen objects, not only a sample. */
   readonly hasCatch: boolean
-  /** How often functions of the model ran. */
+  /** The number of calls of model functions. */
   runs: number
 }
 
-/** Whether remembering pays. Functions of one kind (all instances of an action) give it up together. */
+/**
+ * Switches a cache off for good when its miss rate is too high. Related functions, such as all instances of an action, share one policy.
+ */
 export class MemoPolicy {
   on: boolean
   lookups = 0
@@ -39,7 +51,7 @@ export class MemoPolicy {
     this.#missesPerReview = missesPerReview
   }
 
-  /** Whether to run a function twice on a new input, to see if it is pure. */
+  /** Counts a new input, and returns whether to run the function twice on it as a purity check. */
   isSampled(): boolean {
     return this.#inputs++ < sampledFirst || this.#inputs % sampledLater === 0
   }
@@ -49,7 +61,7 @@ export class MemoPolicy {
     return this.#inputs <= sampledFirst
   }
 
-  /** Tells of a miss, and of how many lookups there have been so far. */
+  /** Records a miss. `lookups` is the total number of lookups so far. */
   miss(lookups: number): void {
     if (++this.#misses < this.#missesPerReview) return
     if (this.#misses > this.#missRateMax * (lookups - this.#since)) this.on = false
@@ -58,32 +70,33 @@ export class MemoPolicy {
   }
 }
 
-// What a hit saves is tens of microseconds, and what a miss costs a few.
+// A hit saves tens of microseconds, and a miss costs a few.
 const nearlyUseless = 0.75
-// Behind the lookup by whole slots there is one by parts, which is not much slower.
+// A miss in the front cache falls back to the trie by parts, which is not much slower.
 const hardlyBetter = 0.2
-// An impure function nearly always shows it soon; looking at every input would double the cost of each.
+// An impure function almost always shows on its first inputs, and checking every input would double the cost of a miss.
 const sampledFirst = 64
 const sampledLater = 16
 
-/** Where nothing is remembered, it does not matter which parts were read. */
+/** Tracks every slot as a whole, for runs whose result is not cached. */
 const everySlot: Coarse = { has: () => true, add: () => {} }
 
 interface MemoizedResult<T> {
   readonly result: T
-  /** The probes that it depends on. */
+  /** The read set, as probe IDs. */
   readonly reads: readonly number[]
 }
 
+/** A model function with a cache. See the invariants above. */
 export class MemoizedFunction<T> {
-  /** The slots that outcomes have depended on so far. */
+  /** The slots that cached results have depended on so far. */
   readonly slots: Set<number> = new Set()
   readonly #memo: MemoContext
   readonly #useful: MemoPolicy
   readonly #where: string
   readonly #host: CallHost<T>
   readonly #same: (a: T, b: T) => boolean
-  /** By leaf, as the trie by parts has them, and as the front has them. */
+  /** The results of the trie by parts, indexed by leaf. The next field holds those of the front cache. */
   readonly #results: MemoizedResult<T>[] = []
   readonly #fronts: MemoizedResult<T>[] = []
   readonly #coarse: Set<number> = new Set()
@@ -93,7 +106,8 @@ export class MemoizedFunction<T> {
   #isWatched = false
 
   /**
-   * @param run may read the state through the tracker only
+   * @param where names the function in errors
+   * @param run must read the state only through the tracker
    * @param same whether two results are identical
    * @param isEquivalent whether two results mean the same in the current state
    */
@@ -115,7 +129,7 @@ export class MemoizedFunction<T> {
     this.#front = new MemoPolicy(true, hardlyBetter)
   }
 
-  /** The outcome in a state. */
+  /** Returns the result in a state, without its read set. */
   ask(state: Int32Array): T {
     if (!this.#useful.on) return this.call(state, [])
     const leaf = this.#memo.trie.findBy(this.#root, this.#memo.probes, state)
@@ -124,7 +138,7 @@ export class MemoizedFunction<T> {
     return (this.#results[leaf] as MemoizedResult<T>).result
   }
 
-  /** The outcome in a state; the probes that it depends on are appended to `reads`. */
+  /** Returns the result in a state, and appends its read set to `reads`. */
   call(state: Int32Array, reads: number[]): T {
     const { front, probes, tracker, checkPurity } = this.#memo
     if (!this.#useful.on) {
@@ -136,7 +150,7 @@ export class MemoizedFunction<T> {
     this.#front.lookups++
     const leaf = front.find(this.#frontRoot, state)
     if (leaf >= 0) {
-      // A hit is a hit: counting only what gets past the front would make a function look useless that hardly ever runs.
+      // Hits in the front cache count too. Otherwise a function that rarely runs would seem to have a high miss rate.
       this.#useful.lookups++
       return added(this.#fronts[leaf] as MemoizedResult<T>, reads)
     }
@@ -178,7 +192,7 @@ export class MemoizedFunction<T> {
       const known = this.#coarse.size
       const result = this.#attempt(state)
       if (this.#coarse.size > known) {
-        // It now reads some slot whole, which changes the order of its reads: what was remembered is void.
+        // The function now tracks a slot as a whole, which changes its read order and invalidates its trie.
         this.#root = this.#memo.trie.root()
         continue
       }
@@ -191,7 +205,7 @@ export class MemoizedFunction<T> {
     }
   }
 
-  /** The two runs may fall into the same millisecond. */
+  /** Runs the function with `Date.now` advanced, because two runs may fall in the same millisecond. */
   #attemptLater(state: Int32Array): T {
     const { now } = Date
     Date.now = () => now() + 1
@@ -211,7 +225,7 @@ export class MemoizedFunction<T> {
     }
   }
 
-  /** What the function asks for in vain in a state in which it fails. */
+  /** Reruns a failing function, and describes the missing member that most likely caused the failure. */
   #missing(state: Int32Array): string | undefined {
     const { missing } = this.#memo.tracker
     missing.clear()

@@ -1,4 +1,4 @@
-/** Changes to parts of a cell, in the form in which they are applied to terms. */
+/** The changes to a cell, compiled into a tree that is applied directly to terms. */
 import { getOrMake } from '../../core/get-or-make.ts'
 import type { DraftChange } from './drafts.ts'
 import { noTerm, type TermKey, type TermTable } from './terms.ts'
@@ -6,12 +6,12 @@ import { noTerm, type TermKey, type TermTable } from './terms.ts'
 export class TermPatch {
   readonly #terms: TermTable
   readonly #keys: TermKey[] = []
-  /** For each key, what the member becomes, `noTerm` if it goes, or what changes inside of it. */
+  /** For each key, the new term, `noTerm` to remove the member, or a patch for its contents. */
   readonly #members: (number | TermPatch)[] = []
-  /** Of a list; -1 where it stays. */
+  /** The new length of a list, or -1 to keep it. */
   #length = -1
 
-  /** @param depth how much of their paths leads to the part that this patch is for */
+  /** @param depth the length of the path prefix, common to all changes, that leads to the part being patched */
   constructor(terms: TermTable, changes: readonly DraftChange[], depth = 0) {
     this.#terms = terms
     const inside = new Map<string, DraftChange[]>()
@@ -37,7 +37,7 @@ export class TermPatch {
     return terms.with(term, keys, members, this.#length)
   }
 
-  /** Whether a value is already as the changes would leave it. */
+  /** Whether applying the patch would leave a term unchanged. */
   keeps(term: number): boolean {
     const terms = this.#terms
     if (this.#length >= 0 && !(terms.isList(term) && terms.length(term) === this.#length)) return false

@@ -1,7 +1,11 @@
 /**
- * What a function can read of the state: whole slots (probe i is slot i), or parts of one: the value at a path, the keys
- * at a path, or the answer of an accumulator's query. The smaller the parts that are recorded, the more states share an
- * outcome.
+ * Probes: the projections of a state that a read set consists of. A probe reads a whole slot or a part of one, such as the value at a path,
+ * the keys at a path, or the result of a query. Smaller parts let more states share a cached result.
+ *
+ * Invariants:
+ * - Probe `i` is the whole slot `i`, for every slot. Probes of parts follow, and IDs never change.
+ * - A probe's value is a non-negative integer, which is equal in two states exactly if the projection is equal.
+ * - Except for `equals`, that value depends only on the value ID of the probe's slot, so it can be cached per family.
  */
 import { getOrMake } from '../../core/get-or-make.ts'
 import { GrowingArray } from '../../core/growing-array.ts'
@@ -13,15 +17,15 @@ import { TermPatch } from './patches.ts'
 import { noTerm, type TermTable } from './terms.ts'
 
 export type ReadPart =
-  /** A primitive, or only the kind of value where it is an object or an array. */
+  /** `peek` reads a primitive, or the kind of an object and the length of an array. `keys` reads its keys, and `whole` all of it. */
   | { readonly kind: 'peek' | 'keys' | 'whole'; readonly path: readonly string[] }
   | Query
-  /** Whether the slot has this value, or is already as changes to parts of it would leave it. */
+  /** `is` tests whether the slot has a value ID, and `keeps` whether a patch would leave it unchanged. */
   | { readonly kind: 'is'; readonly value: number }
   | { readonly kind: 'keeps'; readonly changes: readonly DraftChange[] }
   | Equality
 
-/** Whether two places have equal values. Unlike other parts it spans two slots, so it is always read together with its mirror image. */
+/** Whether two paths have equal values. Unlike other parts it spans two slots, so it is always read together with its mirror image. */
 export interface Equality {
   readonly kind: 'equals'
   readonly path: readonly string[]
@@ -38,22 +42,22 @@ export interface Query {
 interface Probe {
   readonly slot: number
   readonly part: ReadPart | null
-  /** By value id of the slot, a key that is equal for equal parts only. */
+  /** Maps a value ID of the slot to a key that identifies the projection. */
   readonly keyOf: (id: number, state: Int32Array) => number | string
-  /** `null` where keys are small numbers, and found as quickly as they could be looked up. */
+  /** Caches the probe's values. `null` if the keys are small integers that are as cheap to compute as to look up. */
   readonly table: PartTable | null
 }
 
-/** What a part has held. Shared by the slots of a family. */
+/** The cached values of one probe, shared by the slots of a family. */
 interface PartTable {
-  /** In the row of a value id of the slot, the id of the part's value plus 1; 0 where it is not known yet, or too large for the sheet. */
+  /** Has one row per value ID of the slot, with the probe's value plus 1, or 0 if that is not computed yet or is too large to store. */
   readonly sheet: Sheet
   readonly column: number
-  /** By key. */
+  /** Maps each key to the probe's value. */
   readonly idOf: Map<number | string, number>
 }
 
-/** Parts of a value are read one after the other, so their ids stand side by side: as many as the processor fetches at once. */
+/** The parts of a value are read in sequence, so their entries share a row of one cache line. */
 const partsPerSheet = 64
 
 export interface ProbeContext {
@@ -61,24 +65,24 @@ export interface ProbeContext {
   readonly domainOf: (slot: number) => number
   readonly terms: TermTable
   readonly termOf: (slot: number, id: number) => number
-  /** Answers a query on a slot's value, by the id of the argument. */
+  /** Evaluates a query. `argument` and `value` are IDs. */
   readonly answer: (slot: number, query: string, argument: number, value: number) => Json
-  /** An earlier value of the slot for which the answer is the same, or -1 where none is known. */
+  /** Returns an earlier value ID of the slot for which the query has the same result, or -1 if none is recorded. */
   readonly sameBefore: (slot: number, value: number, query: Query) => number
 }
 
 export class Probes {
   readonly #context: ProbeContext
   readonly #probes: Probe[] = []
-  /** What is needed of each probe most of the time, close together: its slot, the number of its sheet or -1, and its column. */
+  /** The hot fields of each probe, packed as triples: its slot, the index of its matrix or -1, and its column. */
   readonly #places: GrowingArray = new GrowingArray(Int32Array)
   readonly #byKey: Map<string, number> = new Map()
-  /** By hash. */
+  /** Interned read sets, by hash. */
   readonly #kept: Map<number, readonly number[]> = new Map()
   readonly #seen: Occurrences = new Occurrences()
-  /** By family and part. */
+  /** Keyed by family and part. */
   readonly #shared: Map<string, Pick<Probe, 'keyOf' | 'table'>> = new Map()
-  /** By family, the sheet that is being filled. */
+  /** For each family, the matrix that receives new columns. */
   readonly #filling: Sheet[] = []
   readonly #sheets: Sheet[] = []
 
@@ -95,7 +99,7 @@ export class Probes {
     return this.#places.array[3 * probe] as number
   }
 
-  /** The slots of some probes, in the order in which they come first. */
+  /** Returns the distinct slots of the probes, in order of first occurrence. */
   slotsOf(probes: readonly number[]): number[] {
     const slots: number[] = []
     const seen = this.#seen
@@ -109,18 +113,18 @@ export class Probes {
     return slots
   }
 
-  /** Each of some probes once, in the order in which they come first. */
+  /** Returns the distinct probes, in order of first occurrence. */
   distinct(probes: readonly number[]): number[] {
     const seen = this.#seen
     seen.clear()
     return probes.filter((probe) => seen.add(probe) === 1)
   }
 
-  /** A copy to keep. Most outcomes have read the same as others, only with other values, and share one. */
+  /** Returns a copy of a read set for long-term storage. Most results have the same read set as others, and share the copy. */
   kept(probes: readonly number[]): readonly number[] {
     let hash = 0
     for (const probe of probes) hash = Math.imul(hash ^ (hash >>> 15) ^ probe, 0x9e3779b1) + 1
-    // Small enough for V8 to keep it as an integer.
+    // The shift keeps the key within V8's small integers.
     const known = this.#kept.get(hash >> 2)
     if (known?.length === probes.length && known.every((probe, i) => probe === probes[i])) return known
     const copy = [...probes]
@@ -132,7 +136,7 @@ export class Probes {
     return probe < this.#context.slots
   }
 
-  /** What a probe reads: a whole slot, or a part of it. */
+  /** Returns a probe's slot and part. The part is `null` for a whole slot. */
   partOf(probe: number): { readonly slot: number; readonly part: ReadPart | null } {
     return this.#probes[probe] as Probe
   }
@@ -153,7 +157,7 @@ export class Probes {
     return probe
   }
 
-  /** The value id of a probe in a state: of the whole slot, or of the part. */
+  /** Returns the value of a probe in a state. */
   value(probe: number, state: Int32Array): number {
     const places = this.#places.array
     const id = state[places[3 * probe] as number] as number
@@ -172,7 +176,10 @@ export class Probes {
     return this.#probes.push(probe) - 1
   }
 
-  /** Looks at a value for the first time. Collections may be large, and few of the steps that change one matter to a query. */
+  /**
+   * Computes a probe's value on a cache miss. Collections can be large and most operations do not affect a given query, so a query first
+   * walks back through the operations that produced the value.
+   */
   #find(probe: Probe, table: PartTable, value: number, state: Int32Array): number {
     const { slot, part } = probe
     if (part?.kind !== 'query') return numbered(probe, table, value, state)
@@ -220,7 +227,7 @@ export class Probes {
       const term = termAt(id)
       if (kind === 'whole') return term
       if (term <= 0) return kind === 'peek' ? term : noTerm
-      // Lists are known by their lengths, in odd numbers.
+      // Lists are keyed by their length, as odd numbers. Records get even numbers.
       if (terms.isList(term)) return 2 * terms.length(term) + 1
       return kind === 'peek' ? 2 : 2 * terms.names(term)
     }
@@ -228,14 +235,14 @@ export class Probes {
 
   #equality(slot: number, { path, otherSlot, otherPath }: Equality): Probe['keyOf'] {
     const { domainOf } = this.#context
-    // Only cells have terms, but the slots of any family share their value ids.
+    // Only cells have terms, but the slots of any family share their value IDs.
     if (path.length + otherPath.length === 0 && domainOf(slot) === domainOf(otherSlot))
       return (id, state) => Number(id === state[otherSlot])
     const [one, other] = [this.#termAt(slot, path), this.#termAt(otherSlot, otherPath)]
     return (id, state) => Number(one(id) === other(state[otherSlot] as number))
   }
 
-  /** Returns a function from a value id of a cell to the term at a path inside that value. */
+  /** Returns a function from a value ID of a cell to the term at a path inside that value. */
   #termAt(slot: number, names: readonly string[]): (id: number) => number {
     const { terms, termOf } = this.#context
     const path = names.map((name) => terms.key(name))
@@ -247,7 +254,7 @@ export class Probes {
   }
 }
 
-/** The id of what a part holds in a value of its slot. */
+/** Computes and caches the value of a probe for a value ID of its slot. */
 function numbered({ keyOf }: Probe, { sheet, column, idOf }: PartTable, value: number, state: Int32Array): number {
   const key = keyOf(value, state)
   const id = idOf.get(key) ?? idOf.size

@@ -1,4 +1,4 @@
-/** Functions that depend on more than their arguments, change what they may not, or throw: each is named, with the remedy. */
+/** Errors for functions that are impure, write when they must not, or throw. Each error must name the function and the fix. */
 import { describe, expect, it } from 'vitest'
 import { isUserError } from '../../core/errors.ts'
 import { check } from '../check.ts'
@@ -28,7 +28,7 @@ interface Parts {
   readonly initially?: (s: View) => boolean
 }
 
-/** The error that a model with one action `go` and one property `p` ends with. */
+/** Returns the error from checking a model with one action `go` and one property `p`. */
 function failure(
   { each = [0], over = () => [0], when = (s) => s.n === 0, then = () => {}, always = () => true, ...others }: Parts,
   options: CheckOptions = {},
@@ -50,7 +50,7 @@ function failure(
   return 'no error'
 }
 
-describe('a part of the state that is kept for another call', () => {
+describe('a part of the state that is retained from an earlier call', () => {
   const outdated = 'uses a part of the state that an earlier call was given; keep what it needs in the state'
   it.each<[string, (s: Draft, kept: unknown) => void]>([
     ['is assigned', (s, kept) => (s.n = kept)],
@@ -58,7 +58,7 @@ describe('a part of the state that is kept for another call', () => {
     ['is added to a collection', (s, kept) => s.bag.add(kept)],
     ['is assigned to a member', (s, kept) => (s.node[0].tag = kept)],
     ['is read', (s, kept) => (s.n = (kept as { x: number }).x)],
-  ])('is refused where it %s', (_, use) => {
+  ])('is rejected if it %s', (_, use) => {
     for (const strategy of ['bfs', 'dfs', 'random'] as const) {
       let kept: unknown = null
       const then = (s: Draft): void => {
@@ -78,7 +78,7 @@ describe('a part of the state that is kept for another call', () => {
   })
 })
 
-describe('an impure function is caught where', () => {
+describe('an impure function is detected when', () => {
   let calls = 0
   const outside: number[] = []
   it.each<[string, Parts, string]>([
@@ -173,7 +173,7 @@ describe('an impure function is caught where', () => {
     if (message.startsWith('impure')) expect(message).toMatch(/random numbers, the time, or variables outside/)
   })
 
-  it('a draft is kept from one call to the next', () => {
+  it('a draft from an earlier call is written', () => {
     let kept: { x: number } | undefined
     expect(
       failure({
@@ -186,7 +186,7 @@ describe('an impure function is caught where', () => {
     ).toMatch(/^(impure|model-threw): action go of model m/)
   })
 
-  it('a draft is kept and read', () => {
+  it('a draft from an earlier call is read', () => {
     let kept: { x: number } | undefined
     expect(
       failure({
@@ -198,7 +198,7 @@ describe('an impure function is caught where', () => {
     ).toMatch(/^(impure|model-threw): action go of model m/)
   })
 
-  it('`then` goes on later', () => {
+  it('`then` is async', () => {
     expect(
       failure({
         then: (async (s: Draft) => {
@@ -210,7 +210,7 @@ describe('an impure function is caught where', () => {
 })
 
 describe('without the purity check', () => {
-  it('each function runs once, and the impure go unnoticed', () => {
+  it('each function runs once, and impurity is not detected', () => {
     let calls = 0
     expect(
       failure(
@@ -226,7 +226,7 @@ describe('without the purity check', () => {
   })
 })
 
-describe('a function that may only look is stopped where it', () => {
+describe('a read-only function is rejected if it', () => {
   const attempts: [string, (s: Draft) => void][] = [
     [
       'assigns a cell',
@@ -323,7 +323,7 @@ describe('a function that may only look is stopped where it', () => {
     }
   })
 
-  it('changes a value of more parts than are told apart', () => {
+  it('mutates an array after reading all its elements', () => {
     const message = failure({
       then: (s) => {
         s.n = new Array(40).fill(0)
@@ -353,7 +353,7 @@ describe('an argument cannot be changed:', () => {
   })
 })
 
-describe('what is no plain data is named with its path in', () => {
+describe('non-plain data is reported with its path in', () => {
   it.each<[string, Parts, RegExp]>([
     [
       'a cell',
@@ -447,7 +447,7 @@ describe('what is no plain data is named with its path in', () => {
     expect(text).toMatch(message)
   })
 
-  it('one line that names the place once', () => {
+  it('a message that names the model only once', () => {
     expect(
       failure({
         then: (s) => {
@@ -477,7 +477,7 @@ describe('what is no plain data is named with its path in', () => {
   })
 })
 
-describe('an operation that is impossible names slot, action and what is missing:', () => {
+describe('an invalid operation is reported with its slot and action:', () => {
   it.each<[string, Parts, RegExp]>([
     [
       'taking an absent message',
@@ -523,7 +523,7 @@ describe('an operation that is impossible names slot, action and what is missing
     expect(failure(parts)).toContain('action go')
   })
 
-  it('deleting what is not in a set changes nothing', () => {
+  it('except for deleting an absent element from a set', () => {
     expect(
       failure({
         then: (s) => {
@@ -578,7 +578,7 @@ describe('an error that a function throws names the function:', () => {
     expect(failure(parts, { memoize: false, checkPurity: false })).toBe(`model-threw: ${message}`)
   })
 
-  it('also in one step of a property of steps', () => {
+  it('a step property', () => {
     const model = defineModel({
       name: 'm',
       about: '',

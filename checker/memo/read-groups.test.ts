@@ -7,24 +7,24 @@ import { program } from '../language/program.ts'
 import { cells, ids } from '../language/slots.ts'
 import { grouped, groupedAlike } from './read-groups.ts'
 
-describe('what is remembered together', () => {
+describe('grouping by read set', () => {
   const slots = [[0], [0, 1], [2], [1], [0, 1, 2]].map((all) => new Set(all))
   const slotsOf = (item: number): ReadonlySet<number> => slots[item] as ReadonlySet<number>
 
-  it('reads no more for that', () => {
+  it('groups items only if one read set contains the other', () => {
     expect(grouped([0, 1, 2, 3], slotsOf, false)).toEqual([[0, 1, 3], [2]])
     expect(grouped([0, 1, 2, 3, 4], slotsOf, false)).toEqual([[0, 1, 3, 4], [2]])
   })
 
-  it('are neighbours where order matters', () => {
+  it('groups only adjacent items if order must be preserved', () => {
     expect(grouped([0, 1, 2, 3], slotsOf, true)).toEqual([[0, 1], [2], [3]])
   })
 
-  it('are neighbours that read the same, at the finest', () => {
+  it('groups adjacent items with equal read sets at the finest level', () => {
     expect(groupedAlike([0, 0, 1, 1, 0, 3], slotsOf)).toEqual([[0, 0], [1, 1], [0], [3]])
   })
 
-  it('is not given up for all actions of a process because one of them reads everything', () => {
+  it("keeps caching a process's other actions when one of them reads the whole state", () => {
     const model = defineModel({
       name: 'm',
       about: '',
@@ -59,7 +59,7 @@ describe('what is remembered together', () => {
     expect(machine.successors.parts(space.values).map(({ useful }) => useful.on)).toEqual(ids(4).flatMap(() => [false, true]))
   })
 
-  it('is divided in a large model, whose properties are then told in their order', () => {
+  it('reports violations in declaration order after properties are split into groups', () => {
     const model = defineModel({
       name: 'm',
       about: '',

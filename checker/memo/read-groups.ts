@@ -1,13 +1,13 @@
 /**
- * What is remembered together depends on all slots that any of it reads. Where that is too many to be met again, it is cut into groups that read
- * fewer.
+ * Functions that are cached together depend on the union of their read sets. If that union rarely recurs, they are split into groups with
+ * smaller read sets.
  */
 import { MemoPolicy } from './memo.ts'
 
-/** Tests set this lower, to see small models divided. */
+/** Tests lower this value to exercise splitting with small models. */
 export const dividing: { missesPerReview: number } = { missesPerReview: 256 }
 
-/** Groups of items such that none reads more for being with the others. An item joins the latest group only, if `inOrder`. */
+/** Groups items so that a group reads no more slots than its largest member. With `inOrder`, an item can join only the latest group. */
 export function grouped<T>(items: readonly T[], slotsOf: (item: T) => ReadonlySet<number>, inOrder: boolean): T[][] {
   const groups: { items: T[]; slots: ReadonlySet<number> }[] = []
   for (const item of items) {
@@ -23,7 +23,7 @@ export function grouped<T>(items: readonly T[], slotsOf: (item: T) => ReadonlySe
   return groups.map((group) => group.items)
 }
 
-/** Groups of neighbours that read the same slots: the finest that make sense. */
+/** Groups adjacent items that read exactly the same slots, which is the finest useful split. */
 export function groupedAlike<T>(items: readonly T[], slotsOf: (item: T) => ReadonlySet<number>): T[][] {
   const groups: T[][] = []
   let before: ReadonlySet<number> | null = null
@@ -36,7 +36,10 @@ export function groupedAlike<T>(items: readonly T[], slotsOf: (item: T) => Reado
   return groups
 }
 
-/** Tells when to cut: where a third of what is asked for is missing. Below that, looking several groups up can cost more than it saves. */
+/**
+ * Creates the policy that triggers a split at a miss rate of about a third. Below that, looking up several groups can cost more than it
+ * saves.
+ */
 export function togetherness(): MemoPolicy {
   return new MemoPolicy(true, 0.35, dividing.missesPerReview)
 }

@@ -1,10 +1,11 @@
-/** Values of cells as guards and properties see them: they read like the data behind them, every read is recorded, and nothing can be changed. */
+/** The values of cells as guards and properties receive them: read-only proxies that record every read. */
 import { fail, outdatedText } from '../language/call.ts'
 import { View } from '../language/view.ts'
 import { nobody, type Place } from './access-path.ts'
 
+/** The tracker's callbacks for readers. */
 export interface ReaderReads {
-  /** The number of the current run. */
+  /** Counts runs, so that a reader from an earlier run can be rejected. */
   readonly run: number
   /** Whether the function compares the states before and after a step. */
   readonly isStep: boolean
@@ -23,7 +24,7 @@ export class Reader extends View {
   readonly place: Place
   readonly value: object
   readonly #run: number
-  /** Members that were read, so that a place has one object throughout a run. */
+  /** The readers of members, so that a path has one object throughout a run. */
   #members: Map<string, Reader> | null = null
 
   constructor(reads: ReaderReads, place: Place, value: object) {

@@ -1,4 +1,4 @@
-/** What counts as read: two values that differ only in unread parts share an outcome, and any look at a part makes them differ. */
+/** Read tracking: values that differ only in unread parts share a cached result, and every way of reading a part is recorded. */
 import isEqual from 'lodash/isEqual.js'
 import { match, P } from 'ts-pattern'
 import { describe, expect, it } from 'vitest'
@@ -6,7 +6,7 @@ import { check } from '../check.ts'
 import { defineModel } from '../define-model.ts'
 import { anyOf, cell } from '../language/slots.ts'
 
-/** Runs a reader on each value within one check. How often it ran is how many of the values it could tell apart. */
+/** Runs a reader on each value within one check. `runs` is the number of cache misses. */
 function read<T>(values: readonly T[], reader: (value: T) => unknown): { results: string[]; runs: number } {
   const model = defineModel({
     name: 'reading',
@@ -14,7 +14,7 @@ function read<T>(values: readonly T[], reader: (value: T) => unknown): { results
     state: () => ({ n: cell(anyOf(values.map((_, i) => i))), v: cell<{ readonly value: T }>(anyOf(values.map((value) => ({ value })))) }),
     actions: () => ({}),
     properties: (on) => ({ told: on.always((s) => `told ${String(reader(s.v.value))}`) }),
-    // One state a value, numbered to find its result again.
+    // One state per value, numbered so that its result can be found.
     initially: (s) => JSON.stringify(s.v.value) === JSON.stringify(values[s.n]),
   })
   const { violations } = check(model, { maxViolations: Number.POSITIVE_INFINITY, checkPurity: false })
@@ -42,7 +42,7 @@ function runsOf<T>(values: readonly T[], reader: (value: T) => unknown): number 
 
 type Tree = { readonly [key: string]: unknown }
 
-describe('values that differ only in parts that are not looked at share an outcome:', () => {
+describe('values share a cached result if they differ only in unread parts:', () => {
   it.each<[string, readonly Tree[], (v: Tree) => unknown]>([
     [
       'another member',
@@ -107,7 +107,7 @@ describe('values that differ only in parts that are not looked at share an outco
   })
 })
 
-describe('values that differ in a part that is looked at do not:', () => {
+describe('values do not share a cached result if they differ in a part that is read:', () => {
   const entries = (v: object): string => JSON.stringify(Object.entries(v))
   it.each<[string, readonly unknown[], (v: never) => unknown]>([
     ['a primitive', [1, 2, '1', null, true], (v: unknown) => JSON.stringify(v)],

@@ -1,31 +1,34 @@
 /**
- * For each value of a slot, the first one that properties cannot tell from it: that agrees on all parts that they have ever read. They look at few
- * parts, and at the same ones in most states, so hundreds of values stand for many thousands, and a verdict is found by those.
+ * Maps each value of a slot to its representative: the first value that agrees with it on every part that properties have read so far.
+ * Properties read few parts, and mostly the same ones, so hundreds of representatives stand for many thousands of values, and verdicts
+ * cached by whole slots get far more hits.
  */
 import { getOrMake } from '../../core/get-or-make.ts'
 import { extended } from '../../core/growing-array.ts'
 import type { Probes } from './projections.ts'
 import { Trie } from './trie.ts'
 
-/** Tests change these, to see values of small models represented. */
+/** Tuning. Tests change these values to exercise representatives with small models. */
 export const representing: { from: number; foundByParts: number; partsPerRead: number } = {
-  /** After so many states it is first asked whether representatives pay. */
+  /** The number of states before representatives are first considered. */
   from: 4096,
-  /** So many verdicts for each state must have been found by parts. */
+  /** The minimum number of cache hits by parts per state. */
   foundByParts: 0.1,
-  /** A new value has all parts looked at. There may be so many for each that is read to judge a state. */
+  /**
+   * The maximum ratio of all probes ever read to the probes read per state. Each new value has to be evaluated on all probes of its slot.
+   */
   partsPerRead: 2,
 }
 
-/** Where verdicts are looked up: one for each group of properties. */
+/** Returns the verdict caches, one per group of properties. */
 type VerdictLookups = () => readonly { readonly foundByParts: number }[]
 
 interface RepresentedSlot {
   readonly slot: number
   readonly parts: readonly number[]
-  /** Of the representatives by what the parts hold. */
+  /** The root of the trie from the values of `parts` to the representative. */
   readonly root: number
-  /** By value, its representative plus 1; 0 where it is not known yet. */
+  /** Indexed by value ID: the representative plus 1, or 0 if it is not computed yet. */
   known: Int32Array
 }
 
@@ -33,7 +36,7 @@ export class Representatives {
   readonly #probes: Probes
   readonly #lookups: VerdictLookups
   readonly #state: Int32Array
-  /** All that verdicts depend on. */
+  /** The union of the read sets of all verdicts. */
   readonly #read: Set<number> = new Set()
   #reads = 0
   #verdicts = 0
@@ -52,7 +55,7 @@ export class Representatives {
     return this.#slots.reduce((sum, { known }) => sum + known.byteLength, this.#trie.bytes)
   }
 
-  /** A state for which every verdict so far holds iff it holds for this one; valid until the next call. Now and then, it chooses representatives. */
+  /** Returns a state that agrees with this one on every probe that a verdict has read. The result is valid until the next call. */
   of(state: Int32Array): Int32Array {
     if (this.#slots.length === 0 && ++this.#states >= this.#due) this.#review()
     if (this.#slots.length === 0) return state
@@ -67,7 +70,7 @@ export class Representatives {
     return like
   }
 
-  /** Tells what a new verdict depends on. A part that none has read before may tell any values apart. */
+  /** Records the read set of a new verdict. A new probe may distinguish any values, so it discards the representatives. */
   add(reads: readonly number[]): void {
     const known = this.#read.size
     for (const probe of reads) this.#read.add(probe)
@@ -76,7 +79,9 @@ export class Representatives {
     this.#verdicts++
   }
 
-  /** Chooses representatives if that pays; ever more rarely, since all values are then looked at again. */
+  /**
+   * Enables representatives if they are likely to pay off. Reviews become rarer over time, because each rebuild evaluates all values again.
+   */
   #review(): void {
     this.#due = 1.25 * this.#states
     const lookups = this.#lookups()

@@ -1,6 +1,6 @@
 /**
- * Object identity across a step. An object of the state after the step is the same as one of the state before if it has the same value in the same
- * place, or else if it has moved: the two have equal values, and the step changed both places. Objects are paired when they are first reached.
+ * Object identity across a step. An object after the step is the same as one before it if it has the same value at the same path, or else
+ * if it has moved: the two have equal values, and the step changed both paths. Objects are paired when they are first reached.
  */
 import type { Place } from './access-path.ts'
 import type { Reader } from './readers.ts'
@@ -8,9 +8,9 @@ import type { Reader } from './readers.ts'
 export interface StepPlaces {
   /** Slots from this number on belong to the state after the step. */
   readonly offset: number
-  /** The same place on the other side of the step. */
+  /** Returns the same path on the other side of the step. */
   twinOf(place: Place): Place
-  /** Compares the values at two places, and records that the result depends on the answer. */
+  /** Compares the values at two paths, and adds the comparison to the read set. */
   areEqual(one: Place, other: Place): boolean
 }
 
@@ -23,7 +23,7 @@ export class StepIdentity {
     this.#places = places
   }
 
-  /** Returns the reader for a place: one from the other side of the step if it is the same object, and a new one otherwise. */
+  /** Returns the reader for a path: one from the other side of the step if it is the same object, and a new one otherwise. */
   open(place: Place, create: () => Reader): Reader {
     const side = place.slot < this.#places.offset ? 0 : 1
     const others = this.#unpaired[side === 0 ? 1 : 0]

@@ -9,7 +9,7 @@ import { TermPatch } from './patches.ts'
 import { noTerm, TermTable } from './terms.ts'
 
 const names = ['a', 'b', 'B', '', '9', '10']
-/** Few enough for equal ones to come up. */
+/** A small domain, so that equal values are generated often. */
 const { small } = fc.letrec<{ small: Json }>((tie) => ({
   small: fc.oneof(
     { maxDepth: 3 },
@@ -21,7 +21,7 @@ const { small } = fc.letrec<{ small: Json }>((tie) => ({
 const value = fc.oneof(small, fc.jsonValue({ maxDepth: 2 }) as fc.Arbitrary<Json>)
 
 describe('terms', () => {
-  it('are equal exactly for equal data, and give it back as `plain` has it', () => {
+  it('are equal exactly for equal data, and decode to the result of `plain`', () => {
     fc.assert(
       fc.property(fc.array(value, { size: 'medium' }), (values) => {
         const terms = new TermTable()
@@ -39,14 +39,14 @@ describe('terms', () => {
     )
   })
 
-  it('stay what they are while there come to be many', () => {
+  it('stay stable when the table grows', () => {
     const terms = new TermTable()
     const all = Array.from({ length: 20_000 }, (_, i) => terms.of({ n: [i % 100, Math.floor(i / 100)] }))
     expect(new Set(all).size).toBe(all.length)
     expect(all.filter((term, i) => terms.of({ n: [i % 100, Math.floor(i / 100)] }) !== term)).toEqual([])
   })
 
-  it('give frozen data, in which equal parts are different objects', () => {
+  it('decode to frozen data in which equal parts are different objects', () => {
     const terms = new TermTable()
     const part = [2]
     const outer = terms.value(terms.of({ b: part, a: part })) as { a: number[]; b: number[] }
@@ -60,7 +60,7 @@ describe('terms', () => {
     expect(JSON.stringify(terms.value(terms.of(JSON.parse(text))))).toBe(text)
   })
 
-  it('take drafts of immer and deep values for what they stand for', () => {
+  it('accept immer drafts and deeply nested values', () => {
     const terms = new TermTable()
     expect(terms.of([createDraft({ a: [1] })])).toBe(terms.of([{ a: [1] }]))
     const deep = `${'['.repeat(300)}${']'.repeat(300)}`
@@ -73,11 +73,11 @@ describe('terms', () => {
     [{ a: new Map() }, 'n.a is a Map'],
     [{ [Symbol('a')]: 1 }, 'n is an object with symbol keys'],
     [[1n], 'n[0] is a bigint'],
-  ])('are refused for what is not plain data: %o', (given, message) => {
+  ])('reject non-plain data: %o', (given, message) => {
     expect(() => new TermTable().of(given, 'n')).toThrow(message)
   })
 
-  it('have the members that their data has', () => {
+  it('have the same members as their data', () => {
     fc.assert(
       fc.property(small, fc.constantFrom(...names, '0', '2', '01', 'length'), (data, name) => {
         const terms = new TermTable()
@@ -89,7 +89,7 @@ describe('terms', () => {
   })
 })
 
-/** Changes as drafts tell them: none inside of what another one replaces, and no holes in lists. */
+/** Generates changes as drafts produce them: none inside a member that another replaces, and no holes in lists. */
 function drawChanges(data: Json, path: readonly string[], terms: TermTable, draw: fc.GeneratorValue): DraftChange[] {
   if (typeof data !== 'object' || data === null) return []
   const length = Array.isArray(data) ? draw(fc.nat, { max: 4 }) : null
@@ -105,7 +105,7 @@ function drawChanges(data: Json, path: readonly string[], terms: TermTable, draw
 }
 
 describe('a patch', () => {
-  it('does to a term what its changes do to the data, and knows when that is nothing', () => {
+  it('changes a term as its changes do the data, and detects when it has no effect', () => {
     fc.assert(
       fc.property(small, fc.gen(), (data, draw) => {
         const terms = new TermTable()

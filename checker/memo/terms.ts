@@ -1,8 +1,12 @@
 /**
- * Plain data as integers, called terms: equal data has the same term, and each list or record is kept once, as the terms of its members in one flat
- * array. Comparing values, looking into them and changing a part of them then costs no text and no object, and most values never become one.
+ * Hash consing of plain data. Each distinct value is an integer, its term, and each list or record is stored once, as the terms of its
+ * members in a flat array. Comparing, inspecting and patching values then allocates no strings or objects, and most values are never
+ * decoded.
  *
- * The technique is known as hash consing.
+ * Invariants:
+ * - Two values have the same term exactly if they are equal as JSON data, ignoring key order. -0 equals 0.
+ * - A primitive's term is negative. The term of a list or record is its positive offset in the array.
+ * - Terms are immutable and never freed.
  */
 import { isDraft } from 'immer'
 import { isInOrder, isPlainContainer } from '../../core/canonical-key.ts'
@@ -10,37 +14,40 @@ import { UserError } from '../../core/errors.ts'
 import { extended, GrowingArray } from '../../core/growing-array.ts'
 import { type Json, plain, type Reveal } from '../../core/json.ts'
 
-/** Stands for a member that is not there. Primitives have negative terms, lists and records positive ones. */
+/** Stands for an absent member. */
 export const noTerm = 0
 
-/** The name of a member, as records and as lists know it. */
+/** A member name, resolved for both records (`name`, its term) and lists (`index`). */
 export interface TermKey {
   readonly name: number
-  /** -1 where it is no index. */
+  /** -1 if the name is not an array index. */
   readonly index: number
 }
 
-/** The data that has stood in one place of values. Different values may have the same object in the same place. */
+/**
+ * A cache of the decoded objects at one position within values. It is per position so that two equal parts of one value never share an
+ * object.
+ */
 interface Built {
   readonly byTerm: Map<number, Json>
-  /** By their places in the words of the term. */
+  /** The caches of the members, indexed by their word offset within the term. */
   readonly members: Built[]
 }
 
 export class TermTable {
-  // At its term, a list has twice its length plus 1, and then its elements. A record has twice as many words as follow, and then names and members
-  // in turn, in the order of the names.
+  // A list is a header of 2 * length + 1, followed by its elements. A record is a header of 2 * the number of words that follow, and then
+  // pairs of name and member, sorted by name.
   #words: Int32Array = new Int32Array(1024)
   #end = 1
-  /** Hash and term in turn, by open addressing. */
+  /** An open-addressing hash table of pairs of hash and term. */
   #index: Int32Array = new Int32Array(2 * 256)
   #count = 0
   readonly #primitives: Json[] = []
   readonly #ofPrimitives: Map<unknown, number> = new Map()
-  /** Data that was asked for lately. */
+  /** Recently decoded values. */
   #built: Built = nothingBuilt()
   #builtWords = 0
-  /** The members of what is being put together. */
+  /** The members of the lists and records under construction. */
   readonly #stack: GrowingArray = new GrowingArray(Int32Array)
 
   get bytes(): number {
@@ -48,21 +55,21 @@ export class TermTable {
   }
 
   /**
-   * The term of whatever a model's function gives, as what it stands for. What `plain` would freeze of it is frozen.
-   * @throws UserError `not-plain-data`, naming `path` and what is inside
+   * Returns the term of a value, resolving proxies with `reveal`. Freezes the same objects as `plain` would.
+   * @throws UserError `not-plain-data`, naming `path` and the offending member
    */
   of(value: unknown, path: string = 'value', reveal?: Reveal): number {
     const term = this.#attempt(value, reveal)
     if (term !== noTerm) return term
-    // Drafts of immer are rare, and the place of a flaw is looked for only where there is one.
+    // The slow path, for immer drafts and for locating an invalid member.
     const checked = this.#attempt(plain(value, path, reveal), undefined)
     if (checked === noTerm) throw new UserError('not-plain-data', `${path} is nested too deeply`)
     return checked
   }
 
   /**
-   * The data of a term, frozen, and not always the same object. Equal parts of it are different objects: they get into messages and traces, where
-   * `indexOf` or a `Set` would tell.
+   * Decodes a term into frozen data. Repeated calls may return different objects. Equal parts of a value are always different objects,
+   * because they end up in messages and traces, where `indexOf` or a `Set` would notice sharing.
    */
   value(term: number): Json {
     if (this.#builtWords > builtWordsMax) {
@@ -80,7 +87,7 @@ export class TermTable {
     return term > 0 && ((this.#words[term] as number) & 1) === 1
   }
 
-  /** How many elements a list has. */
+  /** Returns the number of elements of a list. */
   length(list: number): number {
     return (this.#words[list] as number) >> 1
   }
@@ -94,7 +101,7 @@ export class TermTable {
     return noTerm
   }
 
-  /** The names of the members of a record, as the term of a list. */
+  /** Returns the term of the list of a record's member names. */
   names(record: number): number {
     const from = this.#stack.length
     const end = record + 1 + ((this.#words[record] as number) >> 1)
@@ -102,7 +109,10 @@ export class TermTable {
     return this.#close(from, 1)
   }
 
-  /** A list or record with other members in some places, and without those that are `noTerm`. A list gets the length, unless that is -1. */
+  /**
+   * Returns a list or record with the members at `keys` replaced. In a record, `noTerm` removes a member. A list is resized to `length`
+   * unless that is -1.
+   */
   with(term: number, keys: readonly TermKey[], members: readonly number[], length: number): number {
     const stack = this.#stack
     const from = stack.length
@@ -120,7 +130,7 @@ export class TermTable {
     return this.#close(from, head & 1)
   }
 
-  /** Sets or removes a member of the record that is on the stack from a place on. */
+  /** Sets or removes a member of the record that starts at offset `from` on the stack, keeping the names sorted. */
   #put(from: number, name: number, member: number): void {
     const stack = this.#stack
     let at = from
@@ -140,13 +150,13 @@ export class TermTable {
     }
   }
 
-  /** `noTerm` where the value is not plain data, or not obviously so. */
+  /** The fast path of `of`. Returns `noTerm` unless the value is evidently plain data. */
   #attempt(value: unknown, reveal: Reveal | undefined): number {
     this.#stack.length = 0
     try {
       return this.#ofPlain(value, reveal)
     } catch (error) {
-      // It may contain itself.
+      // The value may be circular.
       if (error instanceof RangeError) return noTerm
       throw error
     }
@@ -181,13 +191,13 @@ export class TermTable {
     const known = this.#ofPrimitives.get(value)
     if (known !== undefined) return known
     if (value !== null && typeof value !== 'string' && typeof value !== 'boolean' && !Number.isFinite(value)) return noTerm
-    // Not -0, which equals 0.
+    // Normalizes -0 to 0.
     const term = ~(this.#primitives.push(value === 0 ? 0 : (value as Json)) - 1)
     this.#ofPrimitives.set(value, term)
     return term
   }
 
-  /** Takes what is on the stack from a place on, and gives its term. */
+  /** Pops the stack down to offset `from`, and returns the term of the popped words. */
   #close(from: number, isList: number): number {
     const { array, length: end } = this.#stack
     const head = 2 * (end - from) + isList
@@ -260,10 +270,10 @@ function nothingBuilt(): Built {
   return { byTerm: new Map(), members: [] }
 }
 
-/** Deeper members are built anew with what they are in. */
+/** Members below this depth are not cached, but decoded with their parent. */
 const keptDepth = 2
 const loadMax = 0.6
-/** Objects take many times the memory of terms. */
+/** Bounds the decode cache, because objects take many times the memory of terms. */
 const builtWordsMax = 2 ** 18
 
 function setMember(record: Record<string, Json>, name: string, value: Json): void {

@@ -1,6 +1,12 @@
 /**
- * The state object as models see it, recording what they read. Values are read through proxies, so that only the parts
- * that were looked at count; in `then`, cells are drafts whose changes are recorded as patches.
+ * Records the read set and the writes of one run of a model function. Cells are read through proxies, so only the parts that the function
+ * touches are recorded. In `then`, cells are drafts whose changes become patches.
+ *
+ * Invariants:
+ * - Everything that the function learns about the state is determined by the values of the recorded probes.
+ * - Probes are recorded once, in order of first read. Once a slot is read whole, no parts of it are added.
+ * - Writes do not read: an assignment, a patch or an operation is valid for every state that agrees on the read set.
+ * - The state vector is never modified, and proxies are valid only during their run.
  */
 import { isPlainContainer } from '../../core/canonical-key.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
@@ -20,58 +26,58 @@ import { SharingDetector } from './sharing.ts'
 import { StepIdentity, type StepPlaces } from './step-identity.ts'
 import type { TermTable } from './terms.ts'
 
-/** Operation ids (see `SlotValues.operation`) in the order in which they were called, with their slots. */
+/** The writes of an effect: new value IDs of cells, and operation IDs (see `SlotValues.operation`) in call order, each with its slot. */
 export interface Recorded {
   readonly writes: readonly (readonly [slot: number, value: number])[]
   readonly operations: readonly (readonly [slot: number, operation: number])[]
-  /** Slots that its operations change wherever it reads the same, as far as that is evident. */
+  /** Slots that the effect provably changes in every state that agrees on its read set. May be incomplete. */
   readonly altered: readonly number[]
 }
 
 export const nothing: Recorded = { writes: [], operations: [], altered: [] }
 
-/** Slots that count whole for a function. */
+/** The slots that are tracked as a whole for a function. */
 export interface Coarse {
   has(slot: number): boolean
   add(slot: number): void
 }
 
-/** What the tracker needs to know of values. */
+/** The value tables that the tracker uses. Values, arguments and operations are identified by integer IDs. */
 export interface TrackedValues {
   readonly terms: TermTable
   nameOf(slot: number): string
   valueOf(slot: number, id: number): Json
   intern(slot: number, value: unknown, reveal: Reveal): number
-  /** The id of an accumulator operation with its argument. */
+  /** Returns the ID of an operation with its argument. */
   operation(slot: number, name: string, argument: Json): number
-  /** The value id after an operation. */
+  /** Returns the value ID after an operation. */
   apply(slot: number, operation: number, value: number): number
-  /** The value id after changes to parts of a cell. */
+  /** Returns the value ID after changes to parts of a cell. */
   changed(slot: number, value: number, changes: readonly DraftChange[]): number
-  /** Whether an operation may change the answer of a query. */
+  /** Whether an operation may change the result of a query. */
   affects(operation: number, query: Query): boolean
   argument(value: Json): number
   answer(slot: number, query: string, argument: number, value: number): Json
 }
 
-/** A member that a function asked for and that is not there: it is optional, or misspelt. */
+/** A member that a function read but that does not exist. It is either optional or misspelt. */
 export interface Missing {
-  /** What does not have it, and what it has instead. */
+  /** Names the object and the member, and suggests an existing one. */
   readonly text: string
-  /** Whether a field beside it has nearly that name. */
+  /** Whether the object has a field with a similar name. */
   readonly isNear: boolean
 }
 
-/** The operation by which changes to parts of a cell are recorded; its argument is a list of changes. */
+/** The operation that applies changes to parts of a cell. Its argument is the list of changes. */
 export const patchOperation = 'patch'
 
-/** Reading more parts than this of one slot costs more than it saves: the whole slot is then what counts. */
+/** Tracking more parts of one slot costs more than it saves, so the slot is then tracked as a whole. */
 const partsMax = 48
 
 export class Tracker implements SlotAccess {
-  /** The fields that elements were looked for by, and one of the slots where they were. */
+  /** Maps each field used in a `where` pattern to one of the slots that was queried with it. */
   readonly patterns: Map<string, number> = new Map()
-  /** By name, what was missing first. */
+  /** The first read of each missing member name, across all runs. */
   readonly missing: Map<string, Missing>
   readonly sharing: SharingDetector = new SharingDetector()
   readonly #values: TrackedValues
@@ -79,32 +85,32 @@ export class Tracker implements SlotAccess {
   #state: Int32Array = new Int32Array(0)
   #writing = false
   #watching = false
-  /** What was assigned to slots. */
+  /** The values that were assigned to cells. */
   #assigned: Set<unknown> = new Set()
   #reads: number[] = []
   readonly #seen: Occurrences = new Occurrences()
   readonly #partsPerSlot: Occurrences = new Occurrences()
-  /** Slots that count whole for the function that runs; grows while it runs. */
+  /** The running function's set of slots to track as a whole. The tracker may add to it. */
   #coarse: Coarse = new Set()
-  /** What `then` holds per slot: a draft, or what it has assigned. */
+  /** By slot, the effect's current value of a cell: a draft, or an assigned value. */
   #drafts: Map<number, unknown> = new Map()
-  /** Per slot, the draft that it began with. */
+  /** By slot, the draft of the cell's original value. */
   #opened: Map<number, object> = new Map()
   readonly #parts: Drafts
-  /** The operations for changes to parts of slots, by the keys of these. */
+  /** Patch operation IDs, keyed by slot and by the key of their changes. */
   readonly #patches: Map<string, number> = new Map()
   #operations: (readonly [number, number])[] = []
   readonly #looks: { run: number } & Omit<ReaderReads, 'run'>
-  /** By slot. Each run has its own. */
+  /** The readers of the current run, by slot. */
   #readers: Map<number, Reader> = new Map()
-  /** By slot. */
+  /** The root path of each slot. */
   readonly #places: Place[] = []
 
   /** In a watching run, the readers of arguments and elements, by the object behind them. */
   #watchers: Map<object, Reader> = new Map()
   readonly #stepPlaces: StepPlaces | null
   #stepIdentity: StepIdentity | null = null
-  /** Whether the function has tried to change an argument or an element in this run. Only a watching run notices it. */
+  /** Whether the function tried to change an argument or an element in this run. Only a watching run detects it. */
   hasChangedConstant = false
 
   /** @param afterOffset for a step property, the number of the first slot that belongs to the state after the step */
@@ -143,8 +149,10 @@ export class Tracker implements SlotAccess {
   }
 
   /**
-   * Starts recording. `coarse` is the function's own set of slots to count whole. While `watching`, what is missing is noticed in
-   * arguments and elements, too, which are otherwise given as they are.
+   * Starts a run.
+   * @param coarse the function's slots to track as a whole. If it grows during the run, the caller must repeat the run before caching its
+   * result.
+   * @param watching whether arguments and elements also get proxies, to detect missing members and writes in them
    */
   begin(state: Int32Array, coarse: Coarse, watching: boolean = false): void {
     this.#state = state
@@ -163,7 +171,8 @@ export class Tracker implements SlotAccess {
     this.#writing = false
     this.#stepIdentity = null
     this.#operations = []
-    // Most functions only read. Not `clear`: V8 then links the old table to the new one, and what all runs have put there outlives them.
+    // Allocates new tables instead of calling `clear`, after which V8 links the old table to the new one and retains the entries of all
+    // runs. Most functions only read, so this is rare.
     if (this.#assigned.size > 0) this.#assigned = new Set()
     if (this.#drafts.size > 0) this.#drafts = new Map()
     if (this.#opened.size > 0) this.#opened = new Map()
@@ -176,17 +185,17 @@ export class Tracker implements SlotAccess {
     return this.#watching
   }
 
-  /** From here on the function may change the state. */
+  /** Allows writes for the rest of the run. */
   write(): void {
     this.#writing = true
   }
 
-  /** Probes in the order of first reading. */
+  /** The read set, as probe IDs in order of first read. */
   get reads(): readonly number[] {
     return this.#reads
   }
 
-  /** What `then` did. Changes to parts of a cell that was not read whole are an operation on it. */
+  /** Returns the writes of the effect. Changes to parts of a cell that was not read whole become a patch operation. */
   finish(): Recorded {
     const writes: (readonly [number, number])[] = []
     const operations = [...this.#operations]
@@ -205,11 +214,11 @@ export class Tracker implements SlotAccess {
       else operations.push([slot, this.#patch(slot, changes)])
       if (changes.isEvident) altered.push(slot)
     }
-    // Many are kept, and copies have no room to spare.
+    // Many results are cached, and copied arrays have no spare capacity.
     return { writes: writes.length === 0 ? nothing.writes : [...writes], operations: [...operations], altered: [...altered] }
   }
 
-  /** Whether `then` has assigned or called anything, also where that left the state as it was. */
+  /** Whether the effect made any assignment or operation, even one that leaves the state unchanged. */
   get isTouched(): boolean {
     return this.#assigned.size > 0 || this.#operations.length > 0 || this.#parts.isTouched
   }
@@ -219,12 +228,12 @@ export class Tracker implements SlotAccess {
     return this.#parts.stored
   }
 
-  /** Whether a value is a part of the state, or has been put into it. */
+  /** Whether an object is a part of the state or was stored in it. */
   holds(value: object): boolean {
     return this.#assigned.has(value) || this.#parts.holds(value)
   }
 
-  /** The data behind a tracked value; reading it whole. */
+  /** Returns the data behind a proxy, and records a read of all of it. */
   readonly reveal: Reveal = (value) => {
     const view = View.of(value)
     if (view instanceof Reader && view.reads === this.#looks) {
@@ -235,7 +244,7 @@ export class Tracker implements SlotAccess {
     return this.#parts.reveal(value) ?? (view && revealed(view.snapshot(), 'value', this.reveal))
   }
 
-  /** The position of an object that a guard, property or `over` has read from a cell. */
+  /** Returns the position of an object that a read-only function got from a cell, or `undefined` for any other object. */
   readonly locate = (value: object): CellPath | undefined => {
     const view = View.of(value)
     return view instanceof Reader && view.place.slot !== nobody ? view.place : undefined
@@ -261,7 +270,7 @@ export class Tracker implements SlotAccess {
     })
   }
 
-  /** The arguments of a function, as it gets them. */
+  /** Returns the arguments to pass to the function. A watching run wraps them in proxies. */
   given(args: readonly unknown[]): readonly unknown[] {
     return this.#watching ? args.map((argument) => (View.of(argument) ? argument : this.#watched(argument as Json, 'argument'))) : args
   }
@@ -307,7 +316,10 @@ export class Tracker implements SlotAccess {
     return this.#watched(this.#values.answer(slot, query, given, value), this.#values.nameOf(slot))
   }
 
-  /** The data behind a frozen value. A cell that is assigned one gets a copy, which the effect may change. */
+  /**
+   * Returns the data behind a frozen value, or `undefined` for any other. A cell that is assigned one gets a copy, which the effect may
+   * change.
+   */
   #constantOf(value: unknown): object | undefined {
     if (typeof value !== 'object' || value === null) return undefined
     const view = View.of(value)
@@ -370,7 +382,7 @@ export class Tracker implements SlotAccess {
     return reader.proxy
   }
 
-  /** The operation that makes these changes. Most were made before, and are not looked at again. */
+  /** Returns the operation ID of a patch. Most patches recur, and are found by their key. */
   #patch(slot: number, { all, key }: DraftChanges): number {
     const named = `${slot} ${key}`
     const known = this.#patches.get(named)
@@ -418,12 +430,12 @@ export class Tracker implements SlotAccess {
   }
 }
 
-/** Shorter names and numbers are keys of maps rather, and near to any other. */
+/** Whether a name is worth a spelling suggestion. Numbers and short names are usually map keys, and resemble any other. */
 export function isField(name: string): boolean {
   return name.length > 2 && Number.isNaN(Number(name))
 }
 
-/** Whether two runs of one function did the same. */
+/** Whether two runs of an effect made the same writes. */
 export function sameRecord(a: Recorded, b: Recorded): boolean {
   return a === b || (samePairs(a.writes, b.writes) && samePairs(a.operations, b.operations))
 }

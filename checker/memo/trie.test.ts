@@ -5,11 +5,11 @@ import { Trie, wholeSlots } from './trie.ts'
 
 const probes = 5
 const ones = new Int32Array(probes).fill(1)
-/** Values both small and far apart, so that children are kept both densely and not. */
+/** Both small and sparse values, to exercise indexed and hashed children. */
 const value = fc.oneof(fc.nat({ max: 3 }), fc.nat({ max: 70 }), fc.nat({ max: 100_000 }))
 const state = fc.array(value, { minLength: probes, maxLength: probes })
 
-/** What a deterministic function reads: the next probe depends on the values read so far. */
+/** Returns the read order of a deterministic function: each probe depends on the values read so far. */
 function pathOf(values: readonly number[], salt: number): number[] {
   const path: number[] = []
   let mixed = salt
@@ -21,7 +21,7 @@ function pathOf(values: readonly number[], salt: number): number[] {
 }
 
 describe('a trie', () => {
-  it('remembers for each function what a Map keyed by the values read does', () => {
+  it('agrees with a Map keyed by the values read, for each root', () => {
     fc.assert(
       fc.property(fc.array(fc.tuple(fc.nat({ max: 2 }), state), { maxLength: 150 }), (calls) => {
         const trie = new Trie()
@@ -35,7 +35,7 @@ describe('a trie', () => {
           const found = trie.findBy(root, wholeSlots, Int32Array.from(values))
           expect(found).toBe(naive.get(key) ?? -1)
           expect(trie.find(root, Int32Array.from(values))).toBe(found)
-          // Some are recorded again, with another leaf.
+          // Some paths are recorded again with another leaf.
           if (found < 0 || leaves % 3 === 0) {
             trie.record(root, path, wholeSlots, Int32Array.from(values), leaves)
             naive.set(key, leaves++)
@@ -46,7 +46,7 @@ describe('a trie', () => {
     )
   })
 
-  it('keeps thousands of children under one node, whatever the order of their values', () => {
+  it('holds thousands of children under one node, in any insertion order', () => {
     for (const order of [(i: number) => i, (i: number) => 4999 - i, (i: number) => (i * 1009) % 5000, (i: number) => i * 40_000]) {
       const trie = new Trie()
       const root = trie.root()
@@ -56,14 +56,14 @@ describe('a trie', () => {
     }
   })
 
-  it('takes memory in proportion to its nodes, also where values are far apart', () => {
+  it('uses memory proportional to its nodes when values are sparse', () => {
     const trie = new Trie()
     const root = trie.root()
     for (let i = 0; i < 2000; i++) trie.record(root, [0], wholeSlots, Int32Array.of(i * 1_000_000), i)
     expect(trie.bytes).toBeLessThan(2000 * 200)
   })
 
-  it('remembers a function that reads nothing', () => {
+  it('caches a function with an empty read set', () => {
     const trie = new Trie()
     const root = trie.root()
     expect(trie.find(root, new Int32Array(0))).toBe(-1)
@@ -71,7 +71,7 @@ describe('a trie', () => {
     expect(trie.find(root, new Int32Array(0))).toBe(7)
   })
 
-  it('finds nothing where only the beginning of a path is known', () => {
+  it('misses when only a prefix of the path matches', () => {
     const trie = new Trie()
     const root = trie.root()
     trie.record(root, [2, 0], wholeSlots, ones, 0)
@@ -79,7 +79,7 @@ describe('a trie', () => {
     expect(trie.find(root, Int32Array.of(1, 9, 1))).toBe(0)
   })
 
-  it('refuses, as impure, to read another part, more or less after the same values', () => {
+  it('rejects a different, longer or shorter path after the same values as impure', () => {
     const trie = new Trie()
     const root = trie.root()
     trie.record(root, [0, 1], wholeSlots, ones, 0)

@@ -1,26 +1,29 @@
 /**
- * Decision trees that remember outcomes by what was read. An inner node names the next probe (a slot, or a part of
- * one) and branches on its value id; a leaf holds an outcome. A deterministic function that has read the same values so
- * far reads the same thing next, which is why one probe a node is enough.
+ * Decision trees that map the values of a read set to a leaf, a non-negative integer. An inner node names the next probe and branches on
+ * its value.
+ *
+ * Invariant: a deterministic function that has read the same values so far reads the same probe next, or stops. One probe per node
+ * therefore suffices, and `record` reports a contradiction as impurity. Many trees share one pair of arrays, and nodes are never freed.
  */
 import { UserError } from '../../core/errors.ts'
 import { extended } from '../../core/growing-array.ts'
 
 const unexplored = -1
 
-/** Computes what a probe reads of a state. */
+/** Evaluates probes in a state. */
 export interface ProbeValues {
   value(probe: number, state: Int32Array): number
 }
 
-/** Probes that are slots. */
+/** Evaluates probes that are slot numbers. */
 export const wholeSlots: ProbeValues = { value: (slot, state) => state[slot] as number }
 
 export class Trie {
-  // Four integers a node: the probe, two that tell where its children are, and how many it has. Most nodes have one child, which stands in the
-  // node itself: the child, and ~value. The others have a stretch of the pool: where it starts, and its length. Where values are small, they are its
-  // indexes. Else the stretch is a hash table of values and children in turn, which the lowest bit of the length tells.
-  // A child is a node, ~leaf, or 0 for none. A root without a probe is `unexplored`, or has leaf n as -2 - n.
+  // A node is four integers: [probe, start, room, number of children]. The sign and parity of `room` select how children are stored:
+  // - negative: a single inline child. `start` is the child, and `room` is ~value.
+  // - even: `room` entries of the pool from `start`, indexed by value.
+  // - odd: a hash table of (value, child) pairs in `room - 1` entries of the pool from `start`.
+  // A child is a node (positive), ~leaf (negative), or 0 for none. A root without a probe holds `unexplored`, or -2 - leaf.
   #nodes: Int32Array = new Int32Array(4 * 64)
   #size = 1
   #pool: Int32Array = new Int32Array(256)
@@ -30,12 +33,12 @@ export class Trie {
     return this.#nodes.byteLength + this.#pool.byteLength
   }
 
-  /** A fresh tree in the same tables. */
+  /** Creates an empty tree and returns its root. */
   root(): number {
     return this.#node(unexplored)
   }
 
-  /** The leaf for these values of the probes, or -1. */
+  /** Returns the leaf for a state, or -1. `values` is indexed by probe. */
   find(root: number, values: Int32Array): number {
     const nodes = this.#nodes
     const first = nodes[4 * root] as number
@@ -45,7 +48,7 @@ export class Trie {
     return ~node
   }
 
-  /** As `find`, for probes that are computed. */
+  /** Like `find`, but evaluates each probe on demand. */
   findBy(root: number, probes: ProbeValues, state: Int32Array): number {
     const nodes = this.#nodes
     const first = nodes[4 * root] as number
@@ -59,8 +62,8 @@ export class Trie {
   }
 
   /**
-   * Remembers a leaf under the probes that were read, in the order in which they were read.
-   * @throws UserError `impure` if the order contradicts what was seen before
+   * Stores a leaf under the values of the probes in `path`, which must be in read order. Replaces an existing leaf.
+   * @throws UserError `impure` if the path contradicts an earlier one
    */
   record(root: number, path: readonly number[], probes: ProbeValues, state: Int32Array, leaf: number): void {
     const first = this.#nodes[4 * root] as number
@@ -98,7 +101,7 @@ export class Trie {
     return value < room ? (this.#pool[start + value] as number) : 0
   }
 
-  /** Where a value is in a hash table, or where it would be. */
+  /** Returns the pool offset of a value in a hash table, or of the free entry for it. */
   #entry(start: number, room: number, value: number): number {
     const pool = this.#pool
     const mask = room - 3
@@ -117,7 +120,7 @@ export class Trie {
     this.#set(node, value, child)
   }
 
-  /** Sets a child for which there is room. */
+  /** Sets a child. The node must have room for it. */
   #set(node: number, value: number, child: number): void {
     const start = this.#nodes[4 * node + 1] as number
     const room = this.#nodes[4 * node + 2] as number
@@ -130,17 +133,17 @@ export class Trie {
     }
   }
 
-  /** Moves the children of a node to a new stretch, which has room for a value. */
+  /** Moves a node's children to a new range of the pool that also has room for `value`. */
   #move(node: number, value: number): void {
     const nodes = this.#nodes
     const start = nodes[4 * node + 1] as number
     const room = nodes[4 * node + 2] as number
     const children = nodes[4 * node + 3] as number
     const isHashed = room > 0 && (room & 1) === 1
-    // Values that are indexes are below the length.
+    // Indexed children need no scan, because a `value` that does not fit exceeds them all.
     let largest = Math.max(value, room < 0 ? ~room : 0)
     if (isHashed) for (let at = start; at < start + room - 1; at += 2) largest = Math.max(largest, this.#pool[at] as number)
-    // By index where at least an eighth of it is in use, so that no model can blow the pool up.
+    // Indexes by value only if at least an eighth of the values is in use, which bounds the size of the pool.
     const isIndexed = largest < 8 * children
     const length = powerOfTwo(isIndexed ? largest + 1 : 3 * children)
     nodes[4 * node + 1] = this.#poolEnd
@@ -156,7 +159,7 @@ export class Trie {
   }
 }
 
-/** The smallest from 2 on that is at least so large. */
+/** Returns the smallest power of two that is at least `least` and at least 2. */
 function powerOfTwo(least: number): number {
   return Math.max(2, 1 << (32 - Math.clz32(least - 1)))
 }
