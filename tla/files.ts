@@ -1,4 +1,4 @@
-/** The files that a specification is made of. */
+/** Locates and reads the files of a TLA+ specification. */
 import { existsSync, readFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { isUserError, UserError } from '../core/errors.ts'
@@ -6,12 +6,12 @@ import { decodeText } from '../io/text-file.ts'
 import { parseModule } from './syntax/parser.ts'
 import type { Module, Unit } from './syntax/tree.ts'
 
-/** The configuration that belongs to a specification where no other is named. */
+/** Returns the default configuration file of a specification: `Spec.cfg` for `Spec.tla`. */
 export function configurationBeside(path: string): string {
   return path.replace(/\.tla$/i, '.cfg')
 }
 
-/** The file of a module that a specification names; `null`: there is none. */
+/** Returns the file of module `name` in the directory of `path`, or null if it does not exist. */
 export function moduleBeside(path: string, name: string): string | null {
   const file = join(dirname(path), `${name}.tla`)
   return existsSync(file) ? file : null
@@ -25,10 +25,10 @@ export function readText(path: string): string {
   }
 }
 
-/** The specification, its configuration, and every module beside it that it extends or has an instance of, itself or by others. */
+/** Returns the specification, its configuration and the sibling modules that it transitively extends or instantiates, in that order. */
 export function specificationFiles(path: string, config: string = configurationBeside(path)): readonly string[] {
   const files = new Set([path])
-  // Those that are added are read, too.
+  // Iterating over a Set also visits the files added during the loop.
   for (const file of files) for (const name of modulesNamedIn(file)) files.add(moduleBeside(path, name) ?? path)
   return [...files].toSpliced(1, 0, config)
 }
@@ -43,7 +43,7 @@ function modulesNamedIn(file: string): readonly string[] {
   try {
     return within(parseModule(readText(file), basename(file)))
   } catch (error) {
-    // What is wrong with it is told where it is used.
+    // The error is reported later, when the module is loaded.
     if (isUserError(error)) return []
     throw error
   }

@@ -1,4 +1,4 @@
-/** `counterpoint/tla`: TLA+ specifications, unchanged, as models. */
+/** `counterpoint/tla`: loads unmodified TLA+ specifications as models. */
 import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
 import type { Model } from '../checker/index.ts'
@@ -9,13 +9,14 @@ import { parseConfiguration } from './syntax/configuration.ts'
 import { parseModule } from './syntax/parser.ts'
 
 export interface TlaOptions {
-  /** The configuration, as TLC reads it; by default the file beside the module with the same name and the ending .cfg. */
+  /** The path of a TLC configuration file. Defaults to the module's path with the extension `.cfg`. */
   readonly config?: string
 }
 
 /**
- * A TLA+ specification as a model.
- * @throws UserError with the file and the place where it cannot be read, or has something that is not supported
+ * Loads a TLA+ specification and its TLC configuration as a model.
+ *
+ * @throws UserError if a file is missing, malformed or uses an unsupported feature
  * @example
  * await expect(loadTla('specs/TwoPhase.tla')).toHold()
  */

@@ -1,4 +1,4 @@
-/** Specifications as models like any other. */
+/** Adapts a TLA+ specification and its TLC configuration to the `Model` interface. */
 import { assumptionsProperty } from '../checker/coverage.ts'
 import { defineModel, type Json, type Model, type Property } from '../checker/index.ts'
 import type { Action } from '../checker/language/actions.ts'
@@ -24,12 +24,13 @@ import { type Operand, textOf } from './values/value.ts'
 
 type Given = number | boolean | string
 
+/** Builds the model of a parsed module. The specification is compiled lazily, once per assignment of constants. */
 export function modelOf(module: Module, read: ReadModule, configuration: TlcConfiguration, file: string): Model {
   refuseUnsupported(configuration, file)
   const known = new Map<string, Specification>()
   const isLive = (specification: Specification): boolean =>
     configuration.properties.some((name) => specification.claims(name).some(({ kind }) => !['begins', 'always', 'steps'].includes(kind)))
-  // Invariants need no fairness.
+  // Fairness is compiled only if a liveness property needs it.
   const fairnessAt = memoize((specification: Specification) => (isLive(specification) ? fairnessOf(specification) : none))
   const processesAt = memoize((specification: Specification) => new Processes(specification))
   const at = memoize((c: object): Specification => {
@@ -93,7 +94,7 @@ function aliasAt(specification: Specification, name: string): TlcWords['alias'] 
   let of: ReturnType<Specification['alias']>
   return {
     name,
-    // Compiled where a trace is shown: what it asks for need not be supported to check the specification.
+    // Compile lazily, so that an unsupported ALIAS does not prevent checking.
     of: (now, next) => {
       of ??= specification.alias(name)
       return textOf(of(now as Cells, next as Cells))
@@ -111,21 +112,21 @@ function exchangeable(specification: Specification, processes: Processes, name: 
   )
 }
 
-/** What every result says of the specification, with all that the configuration asks for and does not get. */
+/** Returns the model's description, which mentions any action constraints. */
 function aboutOf({ actionConstraints }: TlcConfiguration, file: string): string {
   const without = actionConstraints.length > 0 ? `, without the steps that ${actionConstraints.join(' and ')} rules out` : ''
   return `The TLA+ specification ${file}${without}`
 }
 
 function refuseUnsupported({ postcondition, invariants, properties }: TlcConfiguration, file: string): void {
-  // Results have properties by their names, and objects have no member of this one.
+  // Results are objects keyed by property name, and `__proto__` is not usable as a key.
   if ([...invariants, ...properties].includes('__proto__'))
     throw new UserError('bad-file', `${file}: a property cannot be called __proto__; give it another name`)
   if (postcondition !== null)
     throw new UserError('bad-file', `${file}: POSTCONDITION ${postcondition} is not supported; remove it from the configuration`)
 }
 
-/** Values that a module alone sees have no name for others. */
+/** Module-scoped constants cannot be overridden from outside. */
 function isOverridable(value: ConfiguredValue): value is Extract<ConfiguredValue, { kind: 'value' }> {
   return value.kind === 'value' && value.module === null
 }
@@ -152,7 +153,7 @@ function withConstants(configuration: TlcConfiguration, c: Readonly<Record<strin
   }
 }
 
-/** An action as TLC describes it. */
+/** Describes an action in the JSON format of TLC's traces. */
 function writtenAction({ name, body, parameters }: Way['written']): Json {
   const { place, end = place } = body
   const location = {
@@ -167,26 +168,26 @@ function writtenAction({ name, body, parameters }: Way['written']): Json {
   return { name, location, context, parameters: Object.keys(context) }
 }
 
-/** What an action exists for: an element by itself, or a list of several. */
+/** Returns a subaction's value in the model's `each` list: its sole argument, or else the list of arguments. */
 const textsOf = ({ args }: Way): string | readonly string[] => (args.length === 1 ? (args[0] as string) : args)
 
 function wayAt(ways: readonly Way[], each: unknown): Way {
   return (ways.find((way) => way.args.length > 0 && JSON.stringify(textsOf(way)) === JSON.stringify(each)) ?? ways[0]) as Way
 }
 
-/** Who acts: the first elements that actions exist for. */
+/** Numbers the processes of a specification. The first argument of each subaction is treated as its process. */
 class Processes {
-  /** Their names, for the lanes of pictures. */
+  /** The process names, which label the lanes of diagrams. */
   readonly roles: Readonly<Record<string, null>>
   readonly #numbers: Map<string, number>
 
   constructor({ actions }: Specification) {
     this.roles = Object.fromEntries([...actions.values()].flat().flatMap(({ args }) => args.slice(0, 1).map((name) => [name, null])))
-    // Lanes have the order in which the object has their names.
+    // Use the object's key order, as lanes do. It differs from insertion order for integer keys.
     this.#numbers = new Map(Object.keys(this.roles).map((name, number) => [name, number]))
   }
 
-  /** Also of those that can be exchanged, but do not act. */
+  /** Returns a process's number. Assigns a new one to a symmetric model value that has no actions. */
   numberOf(name: string): number {
     const number = this.#numbers.get(name) ?? this.#numbers.size
     this.#numbers.set(name, number)
@@ -225,7 +226,7 @@ function propertiesOf(
   for (const name of invariants) all[name] = judgedBeyond(on.always(specification.sentence(name), specification.invariant(name)))
   for (const name of properties) {
     const claims = specification.claims(name)
-    // It says something of each element of an empty set.
+    // The property quantifies over an empty set, so it holds vacuously.
     if (claims.length === 0) all[name] = on.always(specification.sentence(name), () => true)
     for (const [i, claim] of claims.entries()) {
       const count = Object.keys(all).filter((known) => known === name || known.startsWith(`${name}.`)).length
@@ -244,12 +245,12 @@ function propertiesOf(
   return all
 }
 
-/** TLC judges states before a CONSTRAINT leaves them out. */
+/** Makes a property apply to states outside the CONSTRAINT too, since TLC checks a state before it discards it. */
 function judgedBeyond(property: Property): Property {
   return { ...(property as StateProperty), isOfExits: true }
 }
 
-/** A property of the executions that begin in some states only. */
+/** Compiles `P => F` for a state predicate P, which restricts F to behaviours whose initial state satisfies P. */
 function beginningWith(
   on: PropertyBuilder<Layout>,
   specification: Specification,

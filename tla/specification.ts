@@ -1,4 +1,4 @@
-/** A module with its configuration, ready to be checked: initial states, actions and properties. */
+/** Compiles a module and its configuration into initial states, actions and properties. */
 import type { Likeness } from '../checker/language/model.ts'
 import { UserError } from '../core/errors.ts'
 import { Actions } from './semantics/actions.ts'
@@ -31,9 +31,9 @@ export class Specification {
   readonly #modules: Modules
   readonly #configuration: TlcConfiguration
   readonly #actionConstraints: readonly (() => boolean)[]
-  /** What is judged on the steps that these leave out. */
+  /** The property conjuncts to check on steps that an ACTION_CONSTRAINT excludes. */
   readonly #claims: readonly TemporalClaim[]
-  /** What executions promise besides Init and Next. */
+  /** The conjuncts of the specification other than Init and [][Next]_vars. */
   readonly promises: readonly Promised[]
 
   constructor(module: Module, read: ReadModule, configuration: TlcConfiguration) {
@@ -71,13 +71,13 @@ export class Specification {
     })
   }
 
-  /** The sets of model values that SYMMETRY permutes; `null` where it is something else. */
+  /** Returns the symmetry sets of a SYMMETRY definition, or null if its form is unsupported. */
   permuted(name: string): readonly (readonly ModelValue[])[] | null {
     const { body, scope } = this.#named(name)
     return permutedIn(this.#compiler.code(body, scope, 'now').run() as Operand)
   }
 
-  /** Whether all that a check asks of the specification treats model values alike that can be exchanged. */
+  /** Returns true if the behaviour, properties and constraints are all syntactically symmetric. */
   treatsAlike(isFixed: (value: Operand) => boolean): boolean {
     const { specification, init, next, invariants, properties, constraints, actionConstraints } = this.#configuration
     const names = [specification, init, next, ...invariants, ...properties, ...constraints, ...actionConstraints]
@@ -85,7 +85,7 @@ export class Specification {
     return treatsAlike(this.#compiler, formulas, isFixed)
   }
 
-  /** What invariants such as `open \subseteq Clients` say of the elements of variables. */
+  /** Infers the ranges of set variables from type invariants such as `open \subseteq Clients`. */
   #findRanges(): void {
     const look = (formula: Formula): void => {
       const { body, scope, fresh } = openedInvariant(this.#compiler, formula)
@@ -121,7 +121,7 @@ export class Specification {
     const { root } = this.#modules
     const place: SourcePlace = { module: module.name, line: 1, column: 1 }
     const named = (name: string): Formula => ({ body: { place, kind: 'name', name, args: [], path: [] }, scope: root, fresh: [] })
-    // Only assumptions.
+    // A module without variables or a behaviour only has its assumptions checked.
     if (specification === null && init === null && next === null && this.#machine.names.length === 0) {
       const nothing = (value: boolean): Formula => ({ body: { place, kind: 'literal', value }, scope: root, fresh: [] })
       return { init: [nothing(true)], next: nothing(false), promises: [] }
@@ -156,7 +156,7 @@ export class Specification {
     }
   }
 
-  /** `IsFair => WF_vars(Next)` promises that or nothing, where constants decide it. */
+  /** Resolves a constant condition, as in `IsFair => WF_vars(Next)`, to the consequent or to nothing. */
   #promised(claim: TemporalClaim): TemporalClaim[] {
     if (claim.kind !== 'from' || this.#compiler.code(claim.condition.body, claim.condition.scope, 'now').level > 0) return [claim]
     return this.#compiler.formula(claim.condition)() ? this.#promised(claim.then) : []
@@ -170,7 +170,7 @@ export class Specification {
         if (machine.next[variable] === undefined) throw failure(init[0]?.body.place, `Init gives ${name} no value`)
         return machine.nextOf(variable)
       })
-      // There may be millions.
+      // Deduplicate by interned value, which is cheap enough for millions of initial states.
       found.set(state.length === 1 ? (state[0] as TlaValue) : sequence(state), state)
       return false
     }
@@ -184,7 +184,7 @@ export class Specification {
     return this.#actionConstraints.length > 0
   }
 
-  /** Whether there is a next state, also one that ACTION_CONSTRAINT leaves out. */
+  /** Returns true if the state has a successor, ignoring ACTION_CONSTRAINT. */
   canGoOn(s: Cells): boolean {
     this.#isConstrained = false
     try {
@@ -195,7 +195,7 @@ export class Specification {
   }
   #isConstrained = true
 
-  /** Whether an action has a step to any next state, or else to the one that is known. */
+  /** Compiles `ENABLED action` if `isAny` is set, and otherwise a test that `action` allows the assigned next state. */
   #finds(action: Expression, scope: Formula['scope'], isAny: boolean): () => boolean {
     const machine = this.#machine
     const { choices } = this.#search
@@ -227,7 +227,7 @@ export class Specification {
     }
   }
 
-  /** A predicate of the states of the model. */
+  /** Compiles a formula to a predicate on model states. */
   #predicate(formula: Formula): (s: Cells) => boolean {
     return this.#inState(this.#compiler.formula(formula))
   }
@@ -241,7 +241,7 @@ export class Specification {
     }
   }
 
-  /** What VIEW sees of a state, in parts, each of which reads little of it. */
+  /** Compiles a VIEW to its tuple components, so that each has a small read set. */
   view(name: string): Likeness['parts'] {
     const partsOf = (formula: Formula): Likeness['parts'] => {
       const { body, ...inside } = opened(this.#compiler, formula)
@@ -253,18 +253,21 @@ export class Specification {
     return partsOf(this.#named(name))
   }
 
-  /** Whether CONSTRAINT keeps a state. */
+  /** The conjunction of the CONSTRAINTs. */
   get boundary(): (s: Cells) => boolean {
     const keeps = this.#configuration.constraints.map((name) => this.#compiler.formula(this.#named(name)))
     return this.#inState(() => keeps.every((test) => test()))
   }
 
-  /** Whether the step that the machine has found counts. TLC judges those that ACTION_CONSTRAINT leaves out, too: one that violates something is kept. */
+  /**
+   * Returns true if the step just generated should be explored. TLC also checks steps that ACTION_CONSTRAINT excludes, so an excluded step
+   * is explored if it violates a property.
+   */
   #isKept(): boolean {
     return this.#actionConstraints.every((test) => test()) || !this.#isGoodStep() || this.#machine.inNext(() => !this.#isGood(), [])
   }
 
-  /** Whether the state that the machine is in satisfies every invariant. */
+  /** Returns true if the machine's current state satisfies every invariant. */
   #isGood(): boolean {
     this.#invariants ??= [
       ...this.#configuration.invariants.flatMap((name) => [...this.#parts(name).values()]),
@@ -274,7 +277,7 @@ export class Specification {
   }
   #invariants: readonly (() => boolean)[] | null = null
 
-  /** Whether the step that the machine has found is one that every property allows. */
+  /** Returns true if the step just generated satisfies every action property. */
   #isGoodStep(): boolean {
     this.#steps ??= this.#claimed('steps').map((formula) => this.#compiler.formula(formula))
     return this.#steps.every((test) => test())
@@ -285,26 +288,26 @@ export class Specification {
     return this.#claims.flatMap((claim) => (claim.kind === kind ? [claim] : []))
   }
 
-  /** A claim for the executions that begin in some way, as a claim for all where they all do. */
+  /** Drops a claim's initial condition if every initial state satisfies it. */
   #unconditional(claim: TemporalClaim): TemporalClaim {
     return claim.kind === 'from' && this.holdsInitially(claim.condition) === 'all' ? this.#unconditional(claim.then) : claim
   }
 
-  /** By the names of the alternatives of Next, whether each `Assert` in them is true; `null` where there is none. */
+  /** A predicate per subaction that checks its `Assert` calls, or null if there are none. */
   get asserts(): Readonly<Record<string, (s: Cells) => true | string>> | null {
     if (!this.#modules.uses('Assert')) return null
     const ways = [...this.actions].flatMap(([name, all]) => all.map((way) => [[name, ...way.args].join(' '), way.keepsAsserts] as const))
     return ways.length === 0 ? null : Object.fromEntries(ways)
   }
 
-  /** What a definition says, short enough for a line. */
+  /** Returns the source text of a definition, shortened to fit a line. */
   sentence(name: string): string {
     const binding = this.#modules.root.get(name)
     const text = binding?.kind === 'operator' ? binding.text : name
     return text.length > sentenceMax ? `${text.slice(0, sentenceMax)} …` : text
   }
 
-  /** An invariant in parts, each of which reads little of the state. */
+  /** Compiles an invariant to named conjuncts with small read sets. */
   invariant(name: string): Readonly<Record<string, (s: Cells) => boolean>> {
     const parts = [...this.#parts(name)].map(([part, test]) => [part, this.#inState(test)] as const)
     const [[, only] = [], ...others] = parts
@@ -323,7 +326,7 @@ export class Specification {
     return this.#predicate(formula)
   }
 
-  /** Of how many initial states it is true. */
+  /** Returns how many initial states satisfy a formula. */
   holdsInitially(formula: Formula): 'all' | 'some' | 'none' {
     const test = this.#compiler.formula(formula)
     const count = this.#initial.filter((state) => {
@@ -334,7 +337,7 @@ export class Specification {
     return count === 0 ? 'none' : count === this.#initial.length ? 'all' : 'some'
   }
 
-  /** The variables of a state. */
+  /** Decodes the variables of a state. */
   variables(s: Cells): ReadonlyMap<string, TlaValue> {
     const state = this.storage.of(s)
     return new Map(this.#machine.names.map((name, variable) => [name, state.whole(variable)]))
@@ -344,7 +347,7 @@ export class Specification {
     return this.storage.isInitial(s)
   }
 
-  /** Of a property that is about initial states only. */
+  /** Compiles a predicate that is checked in initial states and true in all others. */
   holdsAtFirst(formula: Formula): (s: Cells) => boolean {
     const holds = this.#predicate(formula)
     return (s) => !this.storage.isInitial(s) || holds(s)
@@ -354,7 +357,7 @@ export class Specification {
     return this.#inStep(this.#compiler.formula(formula))
   }
 
-  /** What ALIAS shows of a state, whose primed variables are those of the next one. */
+  /** Compiles an ALIAS, which may refer to the next state through primed variables. */
   alias(name: string): (now: Cells, next: Cells) => TlaValue {
     return this.#inStep(this.#compiler.value(this.#named(name)))
   }
@@ -367,7 +370,7 @@ export class Specification {
     }
   }
 
-  /** The variables that can change while a tuple stays the same. */
+  /** Returns the variables that can change while a subscript such as `vars` stays unchanged. */
   #outside(formula: Formula): readonly string[] {
     const variablesIn = (one: Formula, isJoined = false): readonly string[] => {
       const { body, ...inside } = opened(this.#compiler, one)
@@ -381,7 +384,7 @@ export class Specification {
         )
       if (body.kind !== 'name') return []
       if (body.name === '\\o') return into(body.args, true)
-      // Of sequences that are joined, one can take what another one loses.
+      // A concatenation can stay unchanged while its operands change.
       const { binding } = this.#compiler.resolve(body, inside.scope)
       return binding.kind === 'variable' && !isJoined ? [binding.name] : []
     }
@@ -389,7 +392,7 @@ export class Specification {
     return this.#machine.names.filter((name) => !known.includes(name))
   }
 
-  /** The alternatives that fairness is about; `null` where it is not about all their steps. */
+  /** Returns the alternatives of a fairness condition's action, or null if its subscript omits a variable. */
   alternativesIn({ steps, ...formula }: Extract<TemporalClaim, { kind: 'fair' }>): readonly Alternative[] | null {
     if (steps.kind !== 'angle' || this.#outside({ ...formula, body: steps.variables }).length > 0) return null
     return alternativesOf(this.#compiler, formula, { name: '', args: [] })

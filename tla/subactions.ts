@@ -1,4 +1,4 @@
-/** Next as the actions of a model: what each alternative can do in a state. */
+/** Compiles the disjuncts of Next into subactions, which become the actions of the model. */
 import type { Actions } from './semantics/actions.ts'
 import { type Alternative, alternativesOf } from './semantics/alternatives.ts'
 import { FailedAssert, failure, type Go } from './semantics/code.ts'
@@ -10,22 +10,22 @@ import { answers, type Cells, type Storage, type StoreReads } from './semantics/
 import type { SourcePlace } from './syntax/tree.ts'
 import { textOf } from './values/value.ts'
 
-/** An alternative of Next, with all that it can lead to. */
+/** The compiled alternatives of Next that share a name and arguments. */
 export interface Way {
   readonly args: readonly string[]
   readonly alternatives: readonly Alternative[]
-  /** Its first alternative, as it is written. */
+  /** The source of the first alternative. */
   readonly written: Pick<Alternative, 'name' | 'body' | 'parameters'>
-  /** Whether a state can have more than one successor by it. */
+  /** True if the subaction can have several successors in one state. */
   readonly isChoice: boolean
-  /** What tells its outcomes in a state apart. */
+  /** Returns one label per successor, made of the choices that lead to it. `take` applies the successor with a given label. */
   outcomes(s: Cells): string[][]
   take(s: Cells, outcome: readonly string[]): void
-  /** What is wrong where an `Assert` fails; else `true`. */
+  /** Returns the message of a failing `Assert`, or true if none fails. */
   keepsAsserts(s: Cells): true | string
 }
 
-/** What an alternative can do in states that agree on what was read. */
+/** The successors of a subaction, valid for every state that matches `reads`. */
 interface Found {
   readonly reads: StoreReads
   readonly outcomes: string[][]
@@ -36,11 +36,11 @@ interface Context {
   readonly compiler: Compiler
   readonly search: Actions
   readonly storage: Storage
-  /** Whether the step that the machine has found counts. */
+  /** Returns true if the step just generated should be explored. */
   readonly isKept: () => boolean
 }
 
-/** By the names of the actions. */
+/** Returns the subactions of Next, grouped by operator name. */
 export function waysOf(next: Formula, context: Context): ReadonlyMap<string, readonly Way[]> {
   const byName = new Map<string, Map<string, Alternative[]>>()
   for (const alternative of alternativesOf(context.compiler, next, { name: 'Next', args: [] })) {
@@ -82,7 +82,7 @@ function wayOf(alternatives: readonly Alternative[], { compiler: { machine }, se
     machine.next = names.map(() => undefined)
     choices.made.length = 0
     found = () => {
-      // Ways that make the same choices are numbered.
+      // Successors with identical choices get a numeric suffix.
       const made = isChoice ? choices.made.map(textOf) : []
       let outcome = made
       for (let time = 2; changes.has(keyOf(outcome)); time++) outcome = [...made, `#${time}`]
@@ -111,12 +111,12 @@ function wayOf(alternatives: readonly Alternative[], { compiler: { machine }, se
       try {
         lookAt(s)
       } catch (error) {
-        // Anything else is told by the action itself.
+        // Other errors are reported when the action itself runs.
         if (error instanceof FailedAssert) return error.message
       }
       return true
     },
-    // Reads what `lookAt` reads, in the same order, whether it is still known or not.
+    // Performs the same reads in the same order on a cache hit and on a miss.
     take: (s, outcome) => {
       const known = last !== null && answers(s, last.reads) ? last : lookAt(s)
       storage.write(s, known.changes.get(keyOf(outcome)) as TlaMachine['next'])
@@ -129,7 +129,7 @@ const beyondAssert = 'nothing is defined beyond it, and a check without --proper
 const hiddenChoice =
   'this action chooses among next states behind =>, in a part such as A!1 or deep in a recursion, which is not supported; choose outside of it, or write IF for =>'
 
-/** No text of a value has such a sign. */
+/** Joins with a newline, which the text of a value never contains. */
 function keyOf(outcome: readonly string[]): string {
   return outcome.join('\n')
 }

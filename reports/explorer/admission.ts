@@ -1,7 +1,6 @@
 /**
- * Who may ask the explorer's server: the page that it has served itself, and nobody else. The token keeps out other users of the
- * machine, and pages of other origins, which cannot know it; that the host is the loopback address keeps out names that somebody lets
- * point there (DNS rebinding); and the origin is a second reason to refuse what another page sends.
+ * Access control for the explorer's server. The token excludes other local users and pages from other origins. The `Host` check prevents
+ * DNS rebinding, and the `Origin` check is a second defence against cross-origin requests.
  */
 import { createHash, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
@@ -11,7 +10,7 @@ export interface Admission {
   readonly token: string
 }
 
-/** Why a request is refused, in one line; null: it may come in. */
+/** Returns the reason to reject a request, or null if it is allowed. */
 export function refusal({ headers }: IncomingMessage, given: string | null, { port, token }: Admission): string | null {
   const { host, origin } = headers
   const own = ['127.0.0.1', 'localhost'].flatMap((name) => [`${name}:${port}`, ...(port === 80 ? [name] : [])])
@@ -23,7 +22,7 @@ export function refusal({ headers }: IncomingMessage, given: string | null, { po
   return null
 }
 
-/** In a time that does not tell how much of it is right. */
+/** Compares two strings in constant time. */
 function isSame(given: string, token: string): boolean {
   const [a, b] = [given, token].map((text) => createHash('sha256').update(text).digest()) as [Buffer, Buffer]
   return timingSafeEqual(a, b)

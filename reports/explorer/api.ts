@@ -1,49 +1,49 @@
 /**
- * What the page of the explorer and its server say to each other: `POST /api/<question>` with the question as JSON, answered by JSON.
- * Nothing is remembered between two questions that an answer depends on, so that a place is no more than its path.
+ * The JSON protocol between the explorer's page and its server: `POST /api/<route>`. It is stateless: every request identifies a state by
+ * the full path to it.
  */
 import type { DrawnStep, Fact, TraceView } from '../html/document.ts'
 
 /**
- * A place in the state space: the number of the initial state, then of each step among those possible there, all from 0 and in the
- * model's order. Never empty.
+ * A path through the state space: the index of an initial state, followed by the index of each transition taken. Indices are 0-based and
+ * follow the model's order. Never empty.
  */
 export type Path = readonly number[]
 
-/** What the page knows from the start. */
+/** The data embedded in the explorer's page. */
 export interface ExplorerDocument {
   readonly model: string
   readonly about: string
   readonly facts: readonly Fact[]
-  /** A predicate that is true of the first initial state: `s.crashes === 1`. */
+  /** An example predicate that holds in the first initial state, such as `s.crashes === 1`. */
   readonly example: string
-  /** The command that starts the explorer again, up to its flag --at. */
+  /** The command that restarts the explorer, without `--at`. */
   readonly command: string
-  /** The initial states, by what tells them apart; the first so many. */
+  /** The initial states, each described by the slots in which they differ. May be truncated; see `initialTotal`. */
   readonly initial: readonly string[]
   readonly initialTotal: number
 }
 
-/** The questions, by name, and their answers. What a user has caused is answered by a `RefusedQuestion` instead. */
+/** The request and response type of each route. Any route may respond with an `ExplorerErrorResponse` instead. */
 export interface Questions {
-  /** The states along a path. */
+  /** Returns the states along a path. */
   readonly path: { readonly question: { readonly path: Path }; readonly answer: PathAnswer }
-  /** What can happen at the end of a path, and what cannot. */
+  /** Returns the enabled and disabled actions at the end of a path. */
   readonly choices: { readonly question: { readonly path: Path }; readonly answer: ChoicesAnswer }
-  /** Goes on at random, each possible step being as likely as any other, until a property is violated. */
+  /** Extends a path by a uniform random walk, which stops at the first violation. */
   readonly walk: {
     readonly question: { readonly path: Path; readonly steps: number; readonly seed: number }
     readonly answer: WalkAnswer
   }
-  /** The first state in breadth-first order from the initial state of the path that is not among those seen, by digest. */
+  /** Searches breadth-first from the path's initial state for a state whose digest is not in `seen`. */
   readonly next: { readonly question: { readonly path: Path; readonly seen: readonly string[] }; readonly answer: SearchAnswer }
-  /** The nearest state, from the end of the path on, that satisfies a predicate: an expression of JavaScript over `s`. */
+  /** Searches from the end of the path for the nearest state that satisfies a JavaScript expression over `s`. */
   readonly find: { readonly question: { readonly path: Path; readonly predicate: string }; readonly answer: SearchAnswer }
-  /** The path as a trace document; as a lasso, where the number of steps before its loop is given. */
+  /** Exports the path as a trace document, or as a lasso if `loop` (the length of its prefix) is set. */
   readonly trace: { readonly question: { readonly path: Path; readonly loop?: number }; readonly answer: TraceAnswer }
 }
 
-/** One line that says what is wrong and what to do. */
+/** An error response: one line with the problem and its fix. */
 export interface RefusedQuestion {
   readonly error: string
 }
@@ -52,23 +52,23 @@ export interface RefusedQuestion {
 export type PathView = Omit<TraceView, 'exports'>
 
 export interface PathAnswer {
-  /** As far as it fits the model. */
+  /** The longest prefix of the requested path that the model allows. */
   readonly path: Path
-  /** Why it does not fit any further; null: it does. */
+  /** The reason the path was truncated, or null if it was not. */
   readonly cut: string | null
   readonly view: PathView
-  /** Of each state, a short text that two states share only if they are equal. */
+  /** A hash of each state along the path. */
   readonly digests: readonly string[]
 }
 
 export interface ChoicesAnswer {
   readonly possible: readonly Possible[]
   readonly refused: readonly Refused[]
-  /** How many more are refused than are told. */
+  /** The number of disabled actions omitted from `refused`. */
   readonly refusedMore: number
-  /** What is violated here. */
+  /** The properties violated by the last state or step. */
   readonly findings: readonly ViolatedProperty[]
-  /** What comes of it if it goes on forever as it did since it was in this state before; null: it was not. */
+  /** The result of repeating the path's final cycle forever, or null if there is none. */
   readonly lasso: LassoPath | null
 }
 
@@ -77,68 +77,66 @@ export interface ViolatedProperty {
   readonly message: string
 }
 
-/** A path that comes back to a state, or that ends where nothing can happen any more. */
+/** A path that ends in a cycle or in a terminal state. */
 export interface LassoPath {
-  /** The steps before the loop; as many as there are where nothing can happen any more. */
+  /** The number of steps before the cycle. Equals the path's length for a terminal state. */
   readonly loop: number
-  /** Why no execution goes on like that forever: the fair action that is passed over; null: one may. */
+  /** Describes the fairness condition that the cycle violates, or null if it is fair. */
   readonly unfair: string | null
-  /** The properties of whole executions that are violated if one does. */
+  /** The liveness properties that the lasso violates. */
   readonly violated: readonly ViolatedProperty[]
 }
 
-/** A step that can be taken. */
+/** An enabled transition, as the page lists it. */
 export interface Possible {
   readonly choice: number
-  /** The lane of who takes it; null: the environment does. */
+  /** The lane of the acting process, or null for the environment. */
   readonly process: number | null
-  /** Its name: `client 0`, `node 1`. */
+  /** The name of the acting process, such as `client 0`. */
   readonly who: string
-  /** What it does; the state after it is not told. */
   readonly step: Omit<DrawnStep, 'writes' | 'lane'>
-  /** What it asks and answers at once, and what it sends. */
+  /** Descriptions of the step's synchronous calls and sent messages. */
   readonly messages: readonly string[]
   readonly digest: string
-  /** It leaves the model's boundary, where checks do not go, nor the explorer. */
+  /** True if the successor is outside the model's boundary. The explorer does not follow such steps. */
   readonly isOutside: boolean
-  /** It leads back to the same state. */
+  /** True if the step leaves the state unchanged. */
   readonly isIdle: boolean
 }
 
-/** An action that cannot happen, and what stops it. */
+/** A disabled action and the reason it is disabled. */
 export interface Refused {
   readonly text: string
   readonly process: number | null
-  /** `when` said no, `over` offered nothing to do it with, or `then` found nothing to choose from. */
+  /** The cause: `when` returned false, `over` was empty, or `then` produced no transition. */
   readonly by: 'when' | 'over' | 'then'
-  /** The text of that function, as it runs; null: it is not the model's own. */
+  /** The source text of that function, or null if the model did not define it. */
   readonly source: string | null
-  /** What a network asks for besides, in words; empty: nothing. */
+  /** Describes a further condition that the network adds. Empty if there is none. */
   readonly also: string
-  /** The slots that it asked for, with their values. */
+  /** The function's read set, with current values. */
   readonly slots: readonly { readonly name: string; readonly value: string }[]
 }
 
 export interface WalkAnswer {
   readonly path: Path
-  /** Why it ended. */
   readonly ended: 'steps' | 'violated' | 'stuck' | 'too long'
 }
 
 export interface SearchAnswer {
-  /** The path to what was found, as a continuation of the one asked with; null: nothing was found. */
+  /** The path to the matching state, or null if none was found. */
   readonly path: Path | null
-  /** States that were looked at. */
+  /** The number of states visited. */
   readonly states: number
-  /** The limit that ended the search, in words; null: all states that can be reached were looked at, or it was found. */
+  /** Describes the limit that stopped the search. Null if it found a match or visited every reachable state. */
   readonly limit: string | null
 }
 
 export interface TraceAnswer {
-  /** The document. */
+  /** The serialized trace document. */
   readonly text: string
-  /** The file that it was written to; null: to none. */
+  /** The file the trace was saved to, or null if it was not saved. */
   readonly file: string | null
-  /** What it shows. */
+  /** A one-line summary of the trace. */
   readonly message: string
 }

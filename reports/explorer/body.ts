@@ -1,10 +1,9 @@
-/** The body of a request, up to a limit. */
 import type { IncomingMessage } from 'node:http'
 
-/** Room for the digests of every state that a person may have looked at. */
+/** The size limit of a request body. Large enough for the digests of all states visited in a session. */
 export const bodyMax: number = 4 * 2 ** 20
 
-/** The text; null: it is longer than the limit, and was not read to its end. */
+/** Reads a request body as UTF-8. Stops reading and resolves to null if it exceeds `maxBodyBytes`. */
 export function readBody(request: IncomingMessage): Promise<string | null> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = []

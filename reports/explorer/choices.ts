@@ -1,4 +1,4 @@
-/** What can happen in a state, and what each step would change. */
+/** Describes the enabled transitions of a state for the explorer's page. */
 import type { State } from '../../checker/index.ts'
 import { groupsOf } from '../../core/groups.ts'
 import { sameJson } from '../../core/json.ts'
@@ -32,14 +32,14 @@ function possible({ program }: Walker, before: State, offer: Offer, choice: numb
   }
 }
 
-/** The number alone where both play the same role. */
+/** Returns the name of `lane`, shortened to its number if `other` has the same role. */
 function besideOf(names: readonly string[], lane: number, other: number | null): string {
   const [name = '', near = ''] = [names[lane], other === null ? '' : names[other]]
   const [, role, number] = /^(.+) (\d+)$/.exec(name) ?? []
   return role !== undefined && number !== undefined && near.startsWith(`${role} `) ? number : name
 }
 
-/** Calls, and what is sent: `requestVote to 1, 2`. What arrives is in the words of the step. */
+/** Describes a step's calls and sent messages, such as `sends requestVote to 1, 2`. The step's own text covers received messages. */
 function sentTexts(messages: readonly TraceMessage[], names: readonly string[]): string[] {
   const calls = messages.flatMap(({ isCall, from, to, text }) =>
     isCall ? [`${from === null ? '' : `${names[from] ?? ''} `}to ${names[to] ?? ''}${text === '' ? '' : `: ${text}`}`] : [],

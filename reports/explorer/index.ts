@@ -1,3 +1,3 @@
-/** The explorer: walk the state space of a model in a browser. */
+/** The explorer, an interactive browser view of a model's state space. */
 export { openBrowser } from './open-browser.ts'
 export { type ExplorerOptions, type RunningExplorer, startExplorer } from './server.ts'

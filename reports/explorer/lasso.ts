@@ -1,31 +1,31 @@
-/** What a path comes to that is back where it was before, if it goes on like that forever. */
+/** Checks fairness and liveness on a path that ends in a cycle. */
 import { type Finding, fairnessViolation, judgeLasso, type LassoRun, type Simulation } from '../../checker/index.ts'
 import { isLiveness } from '../../checker/language/properties.ts'
 import { sameJson } from '../../core/json.ts'
 import type { Stop, Walker } from './walker.ts'
 
-/** A loop at the end of a path, judged. */
+/** The result of checking a lasso. */
 export interface JudgedLoop {
-  /** The steps before the loop; as many as there are where nothing can happen any more. */
+  /** The number of steps before the cycle. Equals the path's length for a terminal state. */
   readonly loop: number
-  /** Why nothing can go on like that forever, by the fairness that actions declare; null: it can. */
+  /** Describes the fairness condition that the cycle violates, or null if it is fair. */
   readonly unfair: string | null
-  /** Properties of whole executions that it breaks. */
+  /** The liveness violations. Empty if the cycle is unfair. */
   readonly findings: readonly Finding[]
 }
 
-/** So many earlier visits of a state are looked at. */
+/** The maximum number of cycles to check for one path. */
 const visitsMax = 20
 
-/** The steps after which a path was in its last state before, the latest first. */
+/** Returns the earlier positions of the path's last state, latest first. */
 export function earlierVisits(stops: readonly Stop[]): number[] {
   const here = stops.at(-1)?.digest
   return stops.flatMap(({ digest }, i) => (digest === here && i < stops.length - 1 ? [i] : [])).reverse()
 }
 
 /**
- * The loop at the end of a path: the shortest one that breaks a property, or else the shortest one. Where nothing can happen any more,
- * that is a loop only if it breaks one. Null: there is none.
+ * Returns the shortest final cycle that violates a property, or else the shortest final cycle, or null if there is none. Stuttering in a
+ * terminal state is returned only if it violates a property.
  */
 export function loopOf(walker: Walker, stops: readonly Stop[]): JudgedLoop | null {
   const visits = earlierVisits(stops)
@@ -38,7 +38,7 @@ export function loopOf(walker: Walker, stops: readonly Stop[]): JudgedLoop | nul
   return shortest
 }
 
-/** @param loop a number of steps after which the path is in its last state */
+/** Checks fairness and then liveness for the lasso whose cycle starts after `loop` steps. That state must equal the last one. */
 export function judgedLoop(walker: Walker, stops: readonly Stop[], loop: number): JudgedLoop {
   const sim = remembering(walker, stops)
   const run: LassoRun = {
@@ -61,7 +61,7 @@ function isStuck(walker: Walker, stops: readonly Stop[]): boolean {
   return here !== undefined && walker.offers(here).every(({ after }) => sameJson(after, here.state))
 }
 
-/** What the states of the path offer is known already. */
+/** Returns a simulation that reuses the cached transitions of the path's states. */
 function remembering(walker: Walker, stops: readonly Stop[]): Simulation {
   const known = new Map(stops.map((stop) => [stop.state, stop]))
   const { simulation } = walker

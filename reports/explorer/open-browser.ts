@@ -1,7 +1,6 @@
-/** Opens an address in the browser that the user has. */
 import { spawn } from 'node:child_process'
 
-/** Whether there was a program to do so. What it does then is its own business. */
+/** Opens a URL in the default browser. Resolves to true once the launcher has started, without waiting for its result. */
 export function openBrowser(url: string, platform: string = process.platform): Promise<boolean> {
   const [program, ...before] = platform === 'darwin' ? ['open'] : platform === 'win32' ? ['cmd', '/c', 'start', ''] : ['xdg-open']
   return new Promise((resolve) => {

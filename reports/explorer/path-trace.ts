@@ -1,4 +1,4 @@
-/** A path as a trace that `show` and `replay` take. */
+/** Converts an explorer path to a trace document for `show` and `replay`. */
 import { UserError } from '../../checker/index.ts'
 import type { TraceDocument } from '../../traces/document/format.ts'
 import { noProperty, pathDocument } from '../../traces/document/path-document.ts'
@@ -10,8 +10,8 @@ type Stops = readonly [Stop, ...Stop[]]
 type Claim = Pick<TraceDocument, 'property' | 'kind' | 'message' | 'part'>
 
 /**
- * Of the property that is violated at its end, the first one where there are several; and where none is, of no property: a `path`, which
- * claims no more than that the model allows these steps.
+ * Returns a counterexample to the first property violated at the end of the path. If none is violated, the trace has kind `path` and only
+ * records the steps.
  */
 export function pathTrace(walker: Walker, stops: Stops): TraceDocument {
   const [finding] = walker.violations(stops)
@@ -25,10 +25,10 @@ export function pathTrace(walker: Walker, stops: Stops): TraceDocument {
 }
 
 /**
- * The same of a path that goes on forever: of the first property of whole executions that it violates, or of none.
+ * Returns a lasso trace for the first liveness property that it violates, or one of kind `path` if it violates none.
  *
- * @param loop the steps before what is repeated; as many as there are where nothing happens any more
- * @throws UserError where the path is in another state after so many steps
+ * @param loop the number of steps before the cycle, or the path's length to stutter in the last state
+ * @throws UserError if the state after `loop` steps differs from the last state
  */
 export function lassoTrace(walker: Walker, stops: Stops, loop: number): TraceDocument {
   if (loop !== stops.length - 1 && !earlierVisits(stops).includes(loop))

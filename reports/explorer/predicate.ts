@@ -1,7 +1,6 @@
 /**
- * A predicate that somebody has typed: an expression of JavaScript over the state `s` and the constants `c`, as in a model's properties.
- * It runs in a context of its own and for a limited time. That keeps mistakes from stopping the explorer; it is no wall against malice,
- * which whoever may type here needs none of: it is their own machine.
+ * Compiles a user's search predicate: a JavaScript expression over the state `s` and the constants `c`. It runs in a separate VM context
+ * with a timeout, so that a mistake cannot hang the explorer. This is not a security boundary: the user already controls the machine.
  */
 import { cpuUsage } from 'node:process'
 import { compileFunction, createContext, Script } from 'node:vm'
@@ -9,18 +8,22 @@ import { isUserError, type Json, type Program, type Simulation, type State, User
 import { kindOf } from '../../checker/language/actions.ts'
 import { clip } from '../../core/text/text.ts'
 
-/** The first of some states that satisfies it, or -1. */
+/** Returns the index of the first matching state, or -1. */
 export type Predicate = (states: readonly State[]) => number
 
-/** Milliseconds of processor time for one call: on a busy machine a predicate may wait longer. */
+/** The CPU time limit per call, in milliseconds. Wall-clock time may be longer on a busy machine. */
 const timeMs = 1000
 
-/** @throws UserError for a text that is no expression; the predicate itself throws it where the text does not say true or false of a state */
+/**
+ * Compiles a predicate. The returned function throws a `UserError` if the expression throws, times out or is not a boolean.
+ *
+ * @throws UserError if `text` is empty, asynchronous or not an expression
+ */
 export function predicateOf(text: string, sim: Simulation, limitMs: number = timeMs): Predicate {
   const shown = clip(text.replace(/\s+/g, ' ').trim(), 80)
   const fault = (what: string): UserError => new UserError('bad-option', `the predicate ${shown}: ${what}`)
   if (shown === '') throw new UserError('bad-option', 'the predicate is empty; type an expression over s, such as s.crashes === 0')
-  // What comes later may fail when nobody looks.
+  // Asynchronous code could fail after the call has returned, with no handler.
   const [waiting] = /\b(?:async|await|import|Promise)\b/.exec(text) ?? []
   if (waiting !== undefined) throw fault(`it cannot wait; remove ${waiting}`)
   const context = createContext({}, { microtaskMode: 'afterEvaluate', codeGeneration: { strings: false, wasm: false } })
@@ -50,14 +53,14 @@ export function predicateOf(text: string, sim: Simulation, limitMs: number = tim
     try {
       return sim.observe(state, `the predicate ${shown}`, (s) => test(s, sim.program.constants) as unknown).result
     } catch (error) {
-      // A wrong name gives undefined, and what fails then does not say which one was wrong.
+      // These errors usually come from a misspelled slot, so list the valid names.
       if (!isUserError(error) || !/ threw: .*(undefined|not defined|not a function)/.test(error.message)) throw error
       throw new UserError(error.code, `${error.message}; s has ${Object.keys(sim.view(state)).join(', ')}`)
     }
   }
 }
 
-/** What somebody can begin with: of the first slot, or of its first field, that is a number, a word or the like. */
+/** Builds an example predicate from the first cell, or field of a cell, that has a short primitive value. */
 export function examplePredicate({ shape }: Program, state: State): string {
   for (const [at, { name, slot }] of shape.slots.entries()) {
     const value = state[at] as Json

@@ -1,4 +1,4 @@
-/** What cannot happen in a state: which guard says no, and what it looked at. */
+/** Explains why actions are disabled in a state, by reporting the guard and its read set. */
 import type { Json, Program, Simulation, State } from '../../checker/index.ts'
 import type { ProgramAction } from '../../checker/language/actions.ts'
 import { wrappedBy } from '../../checker/language/actions.ts'
@@ -10,11 +10,11 @@ import type { Refused } from './api.ts'
 
 type Asked = NonNullable<ProgramAction['when'] | ProgramAction['over']>
 
-/** Columns of a guard's text, and of a slot's value. */
+/** Display limits, in columns, for a guard's source and a slot's value. */
 const textMax = 600
 const valueMax = 200
 
-/** Every action that a state refuses: with each of its arguments, or, where there is none to take, without. */
+/** Yields each disabled action instance. An action with an empty `over` is yielded without that argument. */
 export function* refusalsAt(sim: Simulation, state: State): Generator<Refused, void, void> {
   const taken = sim.transitions(state)
   for (const action of sim.program.actions) {
@@ -75,14 +75,14 @@ function refused(
   }
 }
 
-/** As it runs: types are gone, and names that it closes over are not explained. */
+/** Returns a function's source at run time (with types stripped), or null if it is unavailable. */
 function sourceOf(f: (...given: never[]) => unknown): string | null {
   const text = Function.prototype.toString.call(f)
-  // A bound or built-in function does not tell its text.
+  // Bound and built-in functions have no source text.
   return /\{\s*\[native code\]\s*\}$/.test(text) ? null : clip(withoutIndent(text), textMax)
 }
 
-/** The first line stands where the property began; the others keep their indent relative to the last. */
+/** Removes the last line's indentation from every line but the first, which has none. */
 function withoutIndent(text: string): string {
   const lines = text.split('\n')
   const indent = /^ */.exec(lines.at(-1) ?? '')?.[0].length ?? 0

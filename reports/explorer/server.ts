@@ -1,4 +1,4 @@
-/** Serves the explorer to this machine: its page, and the answers to its questions. */
+/** The explorer's HTTP server, which serves the page and its JSON API on the loopback interface. */
 import { randomBytes } from 'node:crypto'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -13,20 +13,25 @@ import { bodyMax, readBody } from './body.ts'
 import { ExplorerSession, type QuestionName, type SessionOptions } from './session.ts'
 
 export interface ExplorerOptions extends SessionOptions {
-  /** A free one by default. */
+  /** Defaults to a free port. */
   readonly port?: number
 }
 
 export interface RunningExplorer {
-  /** The address to open, with its token. */
+  /** The page's URL, including the access token. */
   readonly url: string
-  /** Ends it, and what is being searched. */
+  /** Stops the server and aborts running searches. */
   close(): Promise<void>
 }
 
 /**
- * Starts the explorer of a model, on 127.0.0.1 only.
- * @throws UserError where the model is wrong in itself, the page is not built, or the port is taken
+ * Starts the explorer for a model, listening on 127.0.0.1 only.
+ *
+ * @throws UserError if the model is invalid, the page is not built, or the port is unavailable
+ * @example
+ * const explorer = await startExplorer(program(model))
+ * console.log(explorer.url)
+ * await explorer.close()
  */
 export async function startExplorer(program: Program, options: ExplorerOptions = {}): Promise<RunningExplorer> {
   requireOptions('startExplorer', options, { port: true, save: true, command: true, maxStates: true, timeMs: true })
@@ -39,12 +44,12 @@ export async function startExplorer(program: Program, options: ExplorerOptions =
   const admission: Admission = { port, token }
   server.on('request', (request, response) => {
     const gone = new AbortController()
-    // Whoever asked has gone away, or does not want to know any more.
+    // Abort the work if the client disconnects or cancels the request.
     response.once('close', () => gone.abort())
     const served = { session, page, admission, signal: gone.signal }
     respond(request, served).then(
       (reply) => send(response, reply),
-      // The connection broke while the question came in.
+      // The connection failed while the body was being read.
       () => response.destroy(),
     )
   })
@@ -93,7 +98,7 @@ async function answered(
   try {
     return await session.answer(name, parsed(body), signal)
   } catch (error) {
-    // A refusal is an answer like any other: the page shows it.
+    // Errors are sent with status 200, and the page displays them.
     if (isUserError(error)) return { error: visible(error.message.replace(/\s*\n\s*/g, ' ')) }
     const message = thrownText(error)
     return { error: visible(`internal error in Counterpoint; please report it: ${message}`) }
@@ -119,7 +124,7 @@ function send(response: ServerResponse, { status, type, text }: Reply): void {
     'X-Content-Type-Options': 'nosniff',
     'Referrer-Policy': 'no-referrer',
     'Cache-Control': 'no-store',
-    // A body that was not read to its end would be taken for the next request.
+    // Close the connection, or an unread body would be parsed as the next request.
     ...(status !== 200 && { Connection: 'close' }),
   })
   response.end(text)

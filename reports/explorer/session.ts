@@ -1,4 +1,4 @@
-/** Answers the questions of the explorer's page about one model. */
+/** Implements the explorer's API for one model, independently of HTTP. */
 import { z } from 'zod'
 import { type Json, type Limit, type Program, type State, UserError } from '../../checker/index.ts'
 import { limits } from '../../checker/strategies/limits.ts'
@@ -24,13 +24,13 @@ import { digestOf, type Stop, Walker } from './walker.ts'
 
 export interface SessionOptions {
   /**
-   * Keeps a trace in a file and returns its name, by which `show` and `replay` find it. Without it the page offers the trace as a download,
-   * which does not tell where the model's own file is, if it has one.
+   * Saves a trace and returns the file name to pass to `show` or `replay`. If omitted, the page offers a download, which does not record
+   * the path of the model's file.
    */
   readonly save?: (trace: TraceDocument) => string
-  /** The command that starts the explorer again. */
+  /** The command that restarts the explorer. */
   readonly command?: string
-  /** Limits on each search. */
+  /** Limits for each search. They default to 1,000,000 states and 60 seconds. */
   readonly maxStates?: number
   readonly timeMs?: number
 }
@@ -41,7 +41,7 @@ type Handlers = {
 }
 type AnswerTo<N extends QuestionName> = Questions[N]['answer']
 
-/** Longer paths are not drawn; nobody has chosen them by hand. */
+/** The maximum number of steps in a path. */
 const pathMax = 5000
 const initialMax = 500
 const refusedMax = 500
@@ -77,14 +77,14 @@ export class ExplorerSession {
     }
   }
 
-  /** Whether there is such a question. */
   knows(name: string): name is QuestionName {
     return Object.hasOwn(schemas, name)
   }
 
   /**
-   * @param question as it came, which may be anything
-   * @throws UserError where the question, the model or a predicate is not as it should be
+   * Validates an untrusted request and dispatches it to its route.
+   *
+   * @throws UserError if the request, the model or a predicate is invalid
    */
   async answer(name: QuestionName, question: unknown, signal: AbortSignal): Promise<AnswerTo<QuestionName>> {
     const read = schemas[name].safeParse(question)
@@ -185,7 +185,7 @@ export class ExplorerSession {
     return { text: writeTrace(saved), file: this.#options.save?.(saved) ?? null, message }
   }
 
-  /** What tells the initial states apart. */
+  /** Describes each initial state by the slots that vary among initial states. */
   #initialTexts(): string[] {
     const { initial, program } = this.walker
     const [first] = initial

@@ -1,4 +1,4 @@
-/** Walks along paths by the simulation: what it offers are a state's successors, and nothing is looked at before it is asked for. */
+/** Resolves paths to states with the simulator. Successors are computed lazily and cached in a tree of paths. */
 import { createHash } from 'node:crypto'
 import {
   type Finding,
@@ -15,38 +15,38 @@ import { getOrMake } from '../../core/get-or-make.ts'
 import { canonicalKey, sameJson } from '../../core/json.ts'
 import type { Path } from './api.ts'
 
-/** A transition out of a state. */
+/** An outgoing transition of a state. */
 export interface Offer extends Transition {
-  /** Whether the model's boundary lets the state after it be. */
+  /** True if the successor is inside the model's boundary. */
   readonly isInside: boolean
 }
 
-/** A state on a path. */
+/** A node in the cached tree of paths. */
 export interface Stop {
   readonly state: State
-  /** The step that led there; null for an initial state. */
+  /** The incoming transition, or null for an initial state. */
   readonly transition: Transition | null
   readonly digest: string
   readonly children: Map<number, Stop>
-  /** What it offers, once it was asked. */
+  /** The outgoing transitions, or null until `Walker.successors` computes them. */
   offers: readonly Offer[] | null
 }
 
 /** The states along a path. */
 export interface Walked {
-  /** One per choice that fits; at least the initial state. */
+  /** The initial state, followed by one node per valid step. */
   readonly stops: readonly [Stop, ...Stop[]]
-  /** Why the path does not fit any further; null: it does. */
+  /** The reason the path was truncated, or null if it was not. */
   readonly cut: string | null
 }
 
-/** So many states are kept, so that going on does not start from the beginning. */
+/** The path cache is cleared when it exceeds this many nodes. */
 const keptMax = 20_000
 
 export class Walker {
   readonly program: Program
   readonly simulation: Simulation
-  /** The initial states within the boundary. */
+  /** The initial states inside the boundary. */
   readonly initial: readonly State[]
   readonly #roots: Map<number, Stop> = new Map()
   #kept = 0
@@ -60,7 +60,7 @@ export class Walker {
     requireInitial(program, this.initial.length > 0, 'boundary')
   }
 
-  /** Follows a path as far as it fits the model. */
+  /** Follows the longest prefix of a path that the model allows. */
   walk(path: Path): Walked {
     if (this.#kept > keptMax) this.#forget()
     const [first = 0, ...choices] = path
@@ -80,14 +80,14 @@ export class Walker {
     return { stops, cut: null }
   }
 
-  /** The same, where it has to fit. */
+  /** Follows a whole path. Throws a `UserError` if the model does not allow it. */
   follow(path: Path): readonly [Stop, ...Stop[]] {
     const { stops, cut } = this.walk(path)
     if (cut !== null) throw new UserError('bad-option', cut)
     return stops
   }
 
-  /** Every transition out of a state; a choice is an index into this. */
+  /** Returns a state's outgoing transitions. The elements of a path are indices into this list. */
   offers(stop: Stop): readonly Offer[] {
     stop.offers ??= this.simulation
       .transitions(stop.state)
@@ -95,7 +95,7 @@ export class Walker {
     return stop.offers
   }
 
-  /** The path that goes on by these steps. */
+  /** Returns `path` extended by `steps`. */
   continued(path: Path, steps: readonly Pick<TraceStep, 'action' | 'args'>[]): Path {
     let [reached, stop] = [path, this.follow(path).at(-1) as Stop]
     for (const { action, args } of steps) {
@@ -106,7 +106,7 @@ export class Walker {
     return reached
   }
 
-  /** What is violated at the last of these stops, by its state or by the step that led there. */
+  /** Returns the violations of the last state and of the step that led to it. */
   violations(stops: readonly Stop[]): Finding[] {
     const [before, here] = [stops.at(-2), stops.at(-1) as Stop]
     const found = this.simulation.judge(here.state).filter(({ kind }) => kind !== 'sometimes')
@@ -130,7 +130,7 @@ export class Walker {
   }
 }
 
-/** 16 characters that two states share only if they are equal, but for chances of 1 in 2^96. */
+/** Returns a 96-bit hash of a state, as 16 base64url characters. */
 export function digestOf(state: State): string {
   return createHash('sha256').update(canonicalKey(state)).digest('base64url').slice(0, 16)
 }

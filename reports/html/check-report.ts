@@ -1,4 +1,3 @@
-/** The report of a check: the first counterexample, or the witness, where there is one, and what was explored. */
 import { describeBuiltInChecks, nothingChecked } from '../../checker/coverage.ts'
 import type { CheckResult, Program } from '../../checker/index.ts'
 import { foundBy, statesSeen, toldApart } from '../../checker/search/result.ts'
@@ -11,8 +10,12 @@ import { explorationView } from './exploration-view.ts'
 import { modelFacts, traceReport } from './trace-report.ts'
 
 /**
- * @param command what repeats the check
- * @param next commands to go on with
+ * Builds the report for a model-checking run: its first counterexample or witness, if any, and the explored state space.
+ *
+ * @param command the command that repeats the check
+ * @param next suggested follow-up commands
+ * @example
+ * const html = reportHtml(checkReport(result, instance, 'counterpoint check raft'))
  */
 export function checkReport(result: CheckResult, instance: Program, command: string, next?: readonly NextCommand[]): ReportDocument {
   const { header, views } = buildReport(result, instance, command, next)
@@ -55,7 +58,7 @@ function buildReport(result: CheckResult, instance: Program, command: string, ne
   }
 }
 
-/** What a check came to that has no trace to show. */
+/** Summarizes a result that has no trace. */
 function outcomeOf(result: CheckResult): {
   readonly tone: Tone
   readonly headline: string
@@ -89,7 +92,7 @@ function outcomeOf(result: CheckResult): {
   return { tone: 'unsure', headline, rule: `inconclusive: ${why}`, sentence: `inconclusive, ${headline}: ${why}` }
 }
 
-/** How large the system was: its first constant, where that is a number of things, such as `resourceManagers`. */
+/** Describes the model's size, such as " with 3 resource managers". Empty unless the first constant looks like a count. */
 function sizeText(constants: Readonly<Record<string, unknown>>): string {
   const [[name, value] = ['', null]] = Object.entries(constants)
   if (typeof value !== 'number' || value < 2 || !/^(?!max|min)[a-zA-Z]+s$/.test(name)) return ''

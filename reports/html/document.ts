@@ -1,6 +1,6 @@
 /**
- * What a report shows, as plain data: the page only draws. It is embedded in the page as JSON, so that the file stands alone. Steps
- * are counted from 1, as in the terminal; state 0 is the initial one and state n the one after step n.
+ * The data of a report, embedded in the page as JSON so that the file is self-contained. The page only renders it. Steps are numbered from
+ * 1, as in the terminal: state 0 is the initial state and state n follows step n.
  */
 
 import type { Json } from '../../core/json.ts'
@@ -8,50 +8,50 @@ import type { ChangeText, Phrase, StepMark } from '../../traces/drawing/phrases.
 
 export interface ReportDocument {
   readonly header: ReportHeader
-  /** What there is to see, each under a tab of its own; the first is shown at first. */
+  /** One view per tab. The first is selected initially. */
   readonly views: readonly ReportView[]
 }
 
 export interface ReportHeader {
-  /** What it is about: a model, or the name of a file. */
+  /** The name of the model or input file. */
   readonly title: string
   readonly tone: Tone
   /** The verdict as a sentence. */
   readonly sentence: string
-  /** Model, constants, bugs, strategy, seed, statistics. */
+  /** The model, constants, bugs, strategy, seed and statistics. */
   readonly facts: readonly Fact[]
-  /** What prints the same again; null where nothing does. */
+  /** The command that reproduces the result, if any. */
   readonly command: string | null
-  /** The sentence in parts, the answer first; the facts then stand at the end of the page. */
+  /** A structured summary. If present, it replaces `sentence` and the facts move to the end of the page. */
   readonly opening?: Opening
   /** The warnings of the result, shown below the verdict. */
   readonly warnings?: readonly string[]
 }
 
-/** What a reader sees first. */
+/** The summary at the top of a report. */
 export interface Opening {
-  /** `counterexample`, `witness`, ... */
+  /** The kind of report, such as `counterexample` or `witness`. */
   readonly what: string
   readonly bugs: readonly string[]
-  /** What happened here, or what holds. */
+  /** The outcome in one line. */
   readonly headline: string
-  /** What is violated or holds in general, and its name where the headline does not have it. */
+  /** The property that is violated or holds. `name` is null if the headline needs no separate name. */
   readonly rule: { readonly name: string | null; readonly text: string } | null
   /** A sentence for each enabled bug. */
   readonly about: readonly string[]
-  /** The state that the headline is about. */
+  /** The index of the state that the headline describes. */
   readonly step: number
-  /** Commands to go on with. */
+  /** Suggested follow-up commands. */
   readonly next: readonly NextCommand[]
 }
 
 export interface NextCommand {
-  /** What it is for: `Replay it`. */
+  /** The command's label, such as `Replay it`. */
   readonly what: string
   readonly command: string
 }
 
-/** Shown by a sign and a word, and by colour besides. */
+/** The severity of a verdict. It is rendered with a symbol and a word as well as a colour. */
 export type Tone = 'good' | 'bad' | 'unsure'
 
 export interface Fact {
@@ -73,56 +73,56 @@ export interface TraceView {
   /** The initial value of each slot. */
   readonly initial: Readonly<Record<string, Json>>
   readonly properties: readonly PropertyStrip[]
-  /** Of a lasso: the steps after this one are taken forever; as many as there are steps where nothing happens any more. */
+  /** For a lasso, the number of steps before the cycle (all steps if the last state stutters). Otherwise null. */
   readonly loop: number | null
-  /** The trace in other forms, by the ending of a file name: `mmd` (Mermaid), `itf.json` (Apalache, Quint), `json` (our own). */
+  /** The trace in export formats, by file extension: `mmd` (Mermaid), `itf.json` (Apalache, Quint) and `json` (native). */
   readonly exports: Readonly<Record<string, string>>
 }
 
 export interface Lane {
-  /** `client 0`, as the model names its roles; else a number. */
+  /** The role and number, such as `client 0`, or just a number if the model names no roles. */
   readonly name: string
-  /** For where there is little room: `c0`. */
+  /** An abbreviation, such as `c0`. */
   readonly short: string
-  /** `node`: it has a number only. */
+  /** A `node` has a number but no role name. */
   readonly kind: 'node' | 'party' | 'environment'
-  /** Its own slots, the most telling one first. */
+  /** The slots that belong to this process, most informative first. */
   readonly slots: readonly string[]
 }
 
 export interface DrawnStep {
   readonly action: string
-  /** The action with its arguments, messages by their names: `receive(1, m2)`. */
+  /** The action and its arguments, with messages by name: `receive(1, m2)`. */
   readonly text: string
-  /** The same in words: `server 1 receives requestVote from 2`. */
+  /** The step in prose: `server 1 receives requestVote from 2`. */
   readonly words: readonly Phrase[]
-  /** Index of the lane of who acts; null: it is nobody's. */
+  /** The lane of the acting process, or null if there is none. */
   readonly lane: number | null
-  /** What a reader looks for: faults and timers stand out. */
+  /** Highlights faults and timers. */
   readonly mark: StepMark | null
-  /** Slots with a new value after the step. */
+  /** The new value of each changed slot. */
   readonly writes: Readonly<Record<string, Json>>
-  /** What it changed, as text: `node[1].term: 1 -> 2`. */
+  /** The changes as text: `node[1].term: 1 -> 2`. */
   readonly changes: readonly ChangeText[]
-  /** The same in short, without the names of its own slots: `term: 1 -> 2`. */
+  /** The changes without the acting process's slot names: `term: 1 -> 2`. */
   readonly brief: readonly ChangeText[]
 }
 
 export interface TraceMessage {
   readonly name: string
-  /** Whether it is asked or answered at once, in one step; the text may then be empty, where the step says it. */
+  /** True for a synchronous call or reply within one step. `text` may then be empty, if the step's text covers it. */
   readonly isCall: boolean
-  /** Index of a lane; null: nobody in particular. */
+  /** The sender's lane, or null if there is no specific sender. */
   readonly from: number | null
   readonly to: number
   readonly text: string
   readonly content: Json
-  /** The step that sent it; 0: it is there from the start. */
+  /** The step that sent the message, or 0 if it is in the initial state. */
   readonly sent: number
-  /** The step in which it arrived, or was lost; null: it is still on its way. */
+  /** The step that delivered or dropped the message, or null if it is still in flight. */
   readonly ended: number | null
   readonly isLost: boolean
-  /** The name of the message that it is a copy of. */
+  /** For a duplicate, the name of the original message. */
   readonly copyOf: string | null
 }
 
@@ -130,72 +130,74 @@ export interface Partition {
   /** Indices of the lanes on one side. */
   readonly lanes: readonly number[]
   readonly from: number
-  /** The step that heals it; null: none does. */
+  /** The step that heals the partition, or null if it never heals. */
   readonly to: number | null
 }
 
-/** One property over time. */
+/** The value of one property in each state of a trace. */
 export interface PropertyStrip {
   readonly name: string
   readonly kind: string
-  /** What it says. */
+  /** The property's description. */
   readonly sentence: string
-  /** Of each state from 0 on: whether it holds there. `null`: it says nothing of this state alone. */
+  /** Whether the property holds, by state index. Null if it cannot be evaluated on that state alone. */
   readonly holds: readonly (boolean | null)[]
-  /** The first state in which it does not hold, or which witnesses it; null: none. */
+  /** The first state that violates or witnesses the property, if any. */
   readonly first: number | null
-  /** What is wrong there. */
+  /** The message for state `first`. */
   readonly message: string
 }
 
-/** A recorded history of operations on objects, and what an oracle found at one level. */
+/** A recorded history and its verdict at one consistency level. */
 export interface HistoryView {
   readonly kind: 'history'
   readonly level: string
   readonly tone: Tone
-  /** `not linearizable` */
+  /** For example, `not linearizable`. */
   readonly verdict: string
-  /** What went wrong, in short; null: `sentence` is all there is to say. */
+  /** A short description of the violation, or null to use `sentence` alone. */
   readonly happened: string | null
-  /** What the oracle says of it. */
+  /** The oracle's explanation. */
   readonly sentence: string
-  /** Each key of its own; one with something wrong comes first. */
+  /** One entry per key, with the violating key first. */
   readonly objects: readonly HistoryObject[]
-  /** What is not shown, and why, in sentences. */
+  /** Notes on data omitted from the view. */
   readonly notes: readonly string[]
 }
 
 export interface HistoryObject {
-  /** The key as text; null: the history has only one object. */
+  /** The key as text, or null if the history has a single object. */
   readonly name: string | null
   /** In the order of their calls. */
   readonly operations: readonly DrawnOperation[]
   readonly order: OperationOrder | null
-  /** The id of the operation that cannot be placed. */
+  /** The ID of the operation that no valid order can include. */
   readonly failing: number | null
-  /** The states that were possible when it failed. */
+  /** The object's possible states at the failing operation. */
   readonly possible: readonly string[]
-  /** What the failing operation returned, and all that it could have returned; null: that is not known. */
+  /** The failing operation's actual and allowed results, or null if they were not computed. */
   readonly results: { readonly got: string; readonly possible: readonly string[] } | null
-  /** Ids of two operations of the conflict, of which the first had returned before the second was called; null: time is no reason. */
+  /**
+   * The IDs of two conflicting operations ordered in real time: `before` returned before `after` was called. Null if there is no such pair.
+   */
   readonly gap: { readonly before: number; readonly after: number } | null
 }
 
-/** An order that explains operations. */
+/** A sequential order of operations that the specification allows. */
 export interface OperationOrder {
-  /** Whether it explains all of them; else it is the longest one found of what comes before the operation that cannot be placed. */
+  /** True if the order covers all operations. Otherwise it is the longest valid prefix found. */
   readonly isWhole: boolean
-  /** How many operations are in it, shown or not. */
+  /** The length of the order, including operations omitted from `places`. */
   readonly length: number
   readonly places: readonly OrderPlace[]
 }
 
 export interface OrderPlace {
-  /** Of the operation. */
+  /** The operation's ID. */
   readonly id: number
-  /** From 1. */
+  /** 1-based. */
   readonly position: number
-  /** States of the specification, as text; null: nobody has told. */
+  /** The specification's state before and after the operation, or null if unavailable. */
   readonly before: string | null
   readonly after: string | null
 }
@@ -206,48 +208,50 @@ export interface DrawnOperation {
   readonly process: string
   /** `write 1`, `read → 2`. */
   readonly text: string
-  /** Indexes of the events of call and return; null: it never returned. A call at the index of a return comes before it. */
+  /**
+   * The event indices of the call and return. `return` is null if the operation never returned. At equal indices, a call precedes a return.
+   */
   readonly call: number
   readonly return: number | null
-  /** Nanoseconds, where the history has them. */
+  /** In nanoseconds, or null if the history has no timestamps. */
   readonly callTime: number | null
   readonly returnTime: number | null
-  /** It is among the few operations that the violation takes. */
+  /** True if the operation belongs to the conflict that proves the violation. */
   readonly isCore: boolean
 }
 
-/** Transactions in time, and the cycle of dependencies that a level forbids. */
+/** A timeline of transactions and the dependency cycle that an isolation level forbids. */
 export interface TransactionsView {
   readonly kind: 'transactions'
   readonly level: string
   readonly tone: Tone
-  /** `not serializable` */
+  /** For example, `not serializable`. */
   readonly verdict: string
-  /** What went wrong, in short; null: `sentence` is all there is to say. */
+  /** A short description of the violation, or null to use `sentence` alone. */
   readonly happened: string | null
-  /** What is wrong, by its name, and what contradicts itself: `write-skew (A5B): T1 must come before T2, and T2 before T1`. */
+  /** The anomaly and its contradiction: `write-skew (A5B): T1 must come before T2, and T2 before T1`. */
   readonly sentence: string
-  /** The proof, a sentence each. */
+  /** The proof, one sentence per line. */
   readonly explanation: readonly string[]
   readonly transactions: readonly TransactionBar[]
-  /** The cycle, in its order; then what else its transactions have to do with each other. */
+  /** The edges of the cycle in order, followed by other dependencies among its transactions. */
   readonly edges: readonly DependencyEdge[]
-  /** Whether the history says when transactions began and ended; else `call` and `return` are of their order in the history. */
+  /** True if the history records when transactions began and ended. Otherwise `call` and `return` only reflect their order in it. */
   readonly hasTimes: boolean
-  /** What is not shown, and why, in sentences. */
+  /** Notes on data omitted from the view. */
   readonly notes: readonly string[]
 }
 
 export interface TransactionBar {
   readonly id: number
-  /** Of those that the proof speaks of: `T1`. */
+  /** The label in the proof, such as `T1`, or null if the proof does not mention the transaction. */
   readonly name: string | null
   readonly process: string
-  /** Such as `append x 4`; `…` are steps left out. */
+  /** For example, `append x 4`. An ellipsis stands for omitted operations. */
   readonly operations: readonly string[]
-  /** The same with whole keys and values, of those that the proof speaks of. */
+  /** The operations with unabbreviated keys and values. Set only for transactions in the proof. */
   readonly whole?: readonly string[]
-  /** Indexes of the operations that show what is wrong where no dependency does. */
+  /** The indices of the operations that show an anomaly that is not a dependency cycle. */
   readonly wrong?: readonly number[]
   readonly status: 'committed' | 'aborted' | 'unknown'
   readonly call: number
@@ -255,40 +259,39 @@ export interface TransactionBar {
 }
 
 export interface DependencyEdge {
-  /** Ids of transactions. */
+  /** Transaction IDs. */
   readonly from: number
   readonly to: number
   /** `ww`, `wr`, `rw`, `session` or `real-time`. */
   readonly kind: string
-  /** Of ww, wr and rw. */
+  /** The key of a ww, wr or rw dependency. */
   readonly key: string | null
-  /** Why, in words. */
   readonly reason: string
-  /** Whether it is one of those that contradict each other. */
+  /** True if the edge is part of the proof. */
   readonly isProof: boolean
-  /** Index of the line of the explanation that gives the reason; null: none does. */
+  /** The index of the line in `explanation` that justifies the edge, if any. */
   readonly line: number | null
-  /** Indexes among the operations of both transactions of those that prove it; null: none does. */
+  /** The index of the operation that causes the dependency in each transaction, if any. */
   readonly fromOperation: number | null
   readonly toOperation: number | null
 }
 
-/** What was found of a workload that has an invariant. */
+/** The results of checking a workload's invariant. */
 export interface FindingsView {
   readonly kind: 'findings'
-  /** What was compared. */
+  /** Describes the check that was performed. */
   readonly note: string
   readonly findings: readonly PropertyFinding[]
-  /** By name how often it was found. */
+  /** The number of occurrences of each kind of finding. */
   readonly counts: readonly Fact[]
 }
 
 export interface PropertyFinding {
   readonly name: string
   readonly sentence: string
-  /** The levels that it rules out. */
+  /** The levels that the finding rules out. */
   readonly violates: readonly string[]
-  /** The events that show it. */
+  /** The history events that demonstrate the finding. */
   readonly events: readonly { readonly index: number; readonly text: string }[]
 }
 
@@ -299,25 +302,25 @@ export interface ReplayView {
   readonly verdict: 'reproduced' | 'prevented' | 'conforms' | 'diverged' | 'inconclusive'
   readonly reason: string
   readonly rows: readonly ReplayRow[]
-  /** Index of the first row at which the system differs; null: none. */
+  /** The index of the first row at which the system differs from the model, if any. */
   readonly firstDifference: number | null
 }
 
 export interface ReplayRow {
-  /** The step of the trace; 0 before the first one. */
+  /** The trace step that the row belongs to, or 0 before the first step. */
   readonly of: number
   readonly text: string
-  /** What the model allows; empty where an operation that was blocked goes on. */
+  /** The outcomes the model allows. Empty when a blocked operation resumes. */
   readonly model: string
-  /** What the system did; null: it was not taken there. */
+  /** The system's outcome, or null if the replay did not reach this row. */
   readonly real: string | null
   readonly isAllowed: boolean
 }
 
-/** What a check has explored. */
+/** Statistics and the state graph of a check. */
 export interface ExplorationView {
   readonly kind: 'exploration'
-  /** New states by depth, from the initial ones on. */
+  /** The number of new states at each depth, starting with the initial states. */
   readonly levels: readonly number[]
   readonly actions: readonly { readonly name: string; readonly taken: number; readonly enabled: number }[]
   readonly properties: readonly { readonly name: string; readonly kind: string; readonly verdict: string; readonly sentence: string }[]
@@ -334,27 +337,27 @@ export interface DrawnGraph {
 export interface StateNode {
   readonly id: number
   readonly depth: number
-  /** The state as text, a slot a line. */
+  /** The state as text, one slot per line. */
   readonly text: string
   readonly isInitial: boolean
   readonly isOnTrace: boolean
   readonly isBad: boolean
 }
 
-/** A judged table of a model: its words side by side. */
+/** The data of a page that shows a model's table of verdicts. */
 export interface TableDocument {
   readonly title: string
   readonly about: string
   readonly source: string
   readonly rows: readonly string[]
   readonly columns: readonly { readonly name: string; readonly sentence: string }[]
-  /** What words mean that do not say it themselves. */
+  /** Definitions of the cell labels that are not self-explanatory. */
   readonly words: readonly Fact[]
   readonly warnings: readonly string[]
   readonly cells: readonly WordCell[]
-  /** Those of the cells; several cells may share one. */
+  /** The reports that cells link to. Several cells may share one. */
   readonly reports: readonly ReportDocument[]
-  /** What it took. */
+  /** Describes the cost of computing the table. */
   readonly cost: string
   readonly next: readonly NextCommand[]
 }
@@ -364,6 +367,6 @@ export interface WordCell {
   readonly column: string
   readonly word: string
   readonly tone: Tone
-  /** Index among the reports; null: no trace shows it. */
+  /** An index into `reports`, or null if the cell has no trace. */
   readonly report: number | null
 }

@@ -1,4 +1,4 @@
-/** What a check has explored, as the page of a report shows it. */
+/** Builds the exploration tab of a report. */
 import { type CheckResult, type Json, type Program, type Simulation, type State, simulation } from '../../checker/index.ts'
 import { livenessKinds } from '../../checker/language/properties.ts'
 import { statesSeen } from '../../checker/search/result.ts'
@@ -8,12 +8,12 @@ import { type Replay, stepText } from '../../traces/document/replay.ts'
 import { literal } from '../../traces/drawing/literal.ts'
 import type { DrawnGraph, ExplorationView, StateNode } from './document.ts'
 
-/** Spaces of more states are shown around the counterexample only. */
+/** Above this many states, only the neighbourhood of the trace is drawn. */
 const wholeMax = 2000
-/** How many states beside those of the trace are shown. */
+/** The maximum number of states drawn in addition to the trace. */
 const besideMax = 400
 
-/** @param replayed the counterexample, or the witness, that the graph leads to; null: there is none */
+/** @param replayed the counterexample or witness to highlight, if any */
 export function explorationView(result: CheckResult, instance: Program, replayed: Replay | null): ExplorationView {
   const { levels, actions, properties } = result
   const whole = statesSeen(result) <= wholeMax ? wholeGraph(simulation(instance), replayed) : null
@@ -22,7 +22,7 @@ export function explorationView(result: CheckResult, instance: Program, replayed
     levels,
     actions: Object.entries(actions).map(([name, { taken, enabled }]) => ({ name, taken, enabled })),
     properties: Object.entries(properties).map(([name, { kind, verdict, sentence, message }]) => {
-      // Why a liveness property is open, or what it leaves aside.
+      // For liveness, the message explains an inconclusive verdict or lists ignored executions.
       const remark = verdict === 'violated' || !livenessKinds.some((known) => known === kind) ? null : message
       return { name, kind, verdict, sentence: remark === null ? sentence : `${sentence} (${remark})` }
     }),
@@ -30,7 +30,7 @@ export function explorationView(result: CheckResult, instance: Program, replayed
   }
 }
 
-/** The states of a space and the steps between them. */
+/** Accumulates the states and transitions of the graph to draw. */
 class Graph {
   readonly #sim: Simulation
   readonly #ids = new Map<string, number>()
@@ -50,7 +50,7 @@ class Graph {
     return getOrMake(this.#edges, `${from} ${to} ${text}`, () => ({ from, to, text, isOnTrace: false }))
   }
 
-  /** Marks the states and steps of a trace, which are added where they are missing. */
+  /** Marks a trace's states and steps, adding any that are missing. */
   mark({ states, trace }: Replay): void {
     let previous: number | null = null
     for (const [i, state] of states.entries()) {
@@ -80,7 +80,7 @@ class Graph {
   }
 }
 
-/** Null where there are too many states: a check that found something may have ended long before it had seen them all. */
+/** Builds the full state graph, or returns null if it is too large. The check's state count is only a lower bound if it stopped early. */
 function wholeGraph(sim: Simulation, replayed: Replay | null): DrawnGraph | null {
   const graph = new Graph(sim)
   for (const state of sim.initialStates()) if (sim.inside(state)) graph.add(state, 0)
@@ -101,7 +101,7 @@ function graphAround(replayed: Replay): DrawnGraph {
   return graph.toGraph(false)
 }
 
-/** Adds what can follow a state, unless there are too many states then. */
+/** Adds a state's successors until the graph has `maxNodes` nodes. */
 function expand(graph: Graph, sim: Simulation, id: number, most: number): void {
   const node = graph.nodes[id]
   if (node === undefined) return

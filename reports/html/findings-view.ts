@@ -1,4 +1,4 @@
-/** What was found of a workload that has an invariant, as the page of a report shows it. */
+/** Builds the report view for a workload that is checked against an invariant. */
 import { visible } from '../../core/text/text.ts'
 import { eventText } from '../../histories/drawing/show-workload.ts'
 import { eventsAt } from '../../histories/reading/events-at.ts'

@@ -1,4 +1,4 @@
-/** A history of operations, judged at one level, as the page of a report shows it. */
+/** Builds the report view for a history and its verdict at one consistency level. */
 
 import { Budget } from '../../core/budget.ts'
 import { shortenedApart } from '../../core/shortened.ts'
@@ -14,7 +14,7 @@ import { listed, named, returned } from '../../properties/monitors/wording.ts'
 import type { DrawnOperation, HistoryObject, HistoryView, OperationOrder, Tone } from './document.ts'
 import { orderPlaces } from './order-places.ts'
 
-/** Characters of an operation's text: the page shortens it further where its bar is. */
+/** The maximum length of an operation's text. The page shortens it further to fit its bar. */
 const textWidth = 1000
 const keyWidth = 300
 const resultWidth = 60
@@ -26,7 +26,7 @@ export const tones: Readonly<Record<HistoryJudgement['verdict'], Tone>> = {
   inapplicable: 'unsure',
 }
 
-/** @param operationsMax how many operations the view holds at most; around the one that fails, where there are more */
+/** @param operationsMax the maximum number of operations to include, preferring those near the failing one */
 export function historyView(found: FileVerdict, judgement: HistoryJudgement, operationsMax: number): HistoryView {
   const parts = objectsOf(found.operations ?? knownOf(judgement))
   const about = judgement.key === undefined ? null : keyOf(judgement.key)
@@ -55,7 +55,7 @@ export function historyView(found: FileVerdict, judgement: HistoryJudgement, ope
   }
 }
 
-/** Of a history that was not held, the evidence. */
+/** Returns the operations of the violation, which are all that remains of a streamed history. */
 function knownOf({ decision }: HistoryJudgement): readonly Operation[] {
   if (decision.verdict !== 'violated') return []
   const { core, failing } = decision
@@ -81,10 +81,10 @@ function sentenceOf({ decision, objects }: HistoryJudgement): string {
   }
 }
 
-/** Longer sentences are no headline. */
+/** The maximum length of a sentence used as a headline. */
 const headlineMax = 90
 
-/** `the read by process 3 returned 1, when only 3 was possible`; null: the sentence says it. */
+/** Returns a headline such as `the read by process 3 returned 1, when only 3 was possible`, or null to use the oracle's sentence. */
 function happenedOf({ level, decision }: HistoryJudgement, { access }: Spec, results: HistoryObject['results']): string | null {
   if (level !== 'linearizable' || decision.verdict !== 'violated' || decision.failing === null) return null
   const { failing, sentence } = decision
@@ -94,7 +94,7 @@ function happenedOf({ level, decision }: HistoryJudgement, { access }: Spec, res
   return visible(`the ${named(failing)} returned ${got}, when only ${listed(possible)} ${possible.length === 1 ? 'was' : 'were'} possible`)
 }
 
-/** What a read of null found: containers are empty then. */
+/** Returns the word for a null result: `empty` for containers, otherwise `null`. */
 function nothing(access: Spec['access']): string {
   return access === null ? 'empty' : 'null'
 }
@@ -119,21 +119,21 @@ function objectOf(found: FileVerdict, judgement: HistoryJudgement, operations: r
   }
 }
 
-/** Results that fit into a headline. */
+/** The maximum number of allowed results to list in a headline. */
 const resultsMax = 3
 
 function resultsOf({ spec, reading }: FileVerdict, operations: readonly Operation[], failing: Operation): HistoryObject['results'] {
   const { initial = spec.initial } = reading
   const possible =
     failing.output === undefined ? null : possibleResults(operations, failing, spec, initial, new Budget({ seconds: 1 }), resultsMax)
-  // Where nobody has said how the object started, it may have started otherwise.
+  // If the initial value was only assumed, do not claim that the operation should have returned it.
   if (possible === null || (reading.initial === undefined && possible.some((value) => equal(value, initial)))) return null
   const text = (value: Value): string => (value === null ? nothing(spec.access) : showValue(value, Number.POSITIVE_INFINITY))
   const [got = '', ...others] = shortenedApart([failing.output ?? null, ...possible].map(text), resultWidth)
   return { got, possible: others }
 }
 
-/** The last of the conflict to return before the failing operation was called; or else the first to be called after it had returned. */
+/** Pairs the failing operation with the last conflicting one that precedes it in real time, or else with the first that follows it. */
 function gapOf(failing: Operation, core: readonly Operation[]): HistoryObject['gap'] {
   const before = core.filter((operation) => operation.return < failing.call).sort((a, b) => b.return - a.return)[0]
   if (before !== undefined) return { before: before.id, after: failing.id }
@@ -141,7 +141,7 @@ function gapOf(failing: Operation, core: readonly Operation[]): HistoryObject['g
   return after === undefined ? null : { before: failing.id, after: after.id }
 }
 
-/** As many operations: those that matter, and then those nearest to the one that fails. */
+/** Selects up to `limit` operations in their original order, preferring the conflict and then those nearest to the failing one. */
 function partOf(
   operations: readonly Operation[],
   failing: Operation | null,

@@ -1,4 +1,4 @@
-/** Reports as HTML. */
+/** Self-contained HTML reports. */
 export { checkReport } from './check-report.ts'
 export type { ReportDocument } from './document.ts'
 export { reportHtml } from './report.ts'

@@ -1,11 +1,11 @@
-/** The first lines of a trace's report: what happened, the rule that it breaks, and what the enabled bug does. */
+/** Builds the summary of a trace report: the outcome, the violated property and the enabled bugs. */
 import { visible } from '../../core/text/text.ts'
 import type { Replay } from '../../traces/document/replay.ts'
 import type { Drawable } from '../../traces/drawing/drawable.ts'
 import { answerOf } from '../../traces/drawing/headline.ts'
 import type { NextCommand, Opening } from './document.ts'
 
-/** @param gone what to say of a trace that shows nothing any more, or claims nothing */
+/** @param fallbackHeadline the headline for a trace that has no finding */
 export function openingOf(replayed: Replay | Drawable, drawn: Drawable, gone: string, next: readonly NextCommand[]): Opening {
   const { trace, sentence, finding } = drawn
   const { kind, bugs, steps } = trace

@@ -1,15 +1,15 @@
-/** The states that a specification goes through along an order of operations, as text for the page of a report. */
+/** Replays an order of operations on a specification to show the intermediate states. */
 import { keyOf, type Operation, type Spec, showValue, statesAfter, type Value } from '../../properties/index.ts'
 import type { OrderPlace } from './document.ts'
 
-/** Characters of a state that are shown. */
+/** The maximum displayed length of a state. */
 const stateWidth = 160
-/** States of more characters, all together, take too long: those of a queue that only grows, for one. */
+/** Stop computing states after this many characters in total. A queue that only grows would otherwise take too long. */
 const charactersMax = 40_000_000
 
 /**
- * Where the operations on one object stand in an order, and the states before and after each. There are no states from where on the
- * specification does not allow what comes next, as at levels that ask for less than such an order.
+ * Returns each operation's position and the states before and after it. States are null from the first operation that the specification
+ * rejects, which can happen at weaker consistency levels.
  */
 export function orderPlaces(order: readonly Operation[], spec: Spec, initial: Value): OrderPlace[] {
   let states: readonly Value[] = [initial]
@@ -30,7 +30,7 @@ function distinct(states: readonly Value[]): readonly Value[] {
   return states.length < 2 ? states : [...new Map(states.map((state) => [keyOf(state), state])).values()]
 }
 
-/** Several are possible where the specification leaves open what happens. */
+/** Formats a set of states. A nondeterministic specification can be in several. */
 function textOf(states: readonly Value[]): string | null {
   return states.length === 0 ? null : states.map((state) => showValue(state, stateWidth)).join(' or ')
 }

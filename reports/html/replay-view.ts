@@ -1,4 +1,4 @@
-/** A replay on a real system as the page of a report shows it. */
+/** Builds the report view for a replay on a real system. */
 import { counted } from '../../core/text/quantities.ts'
 import { visible } from '../../core/text/text.ts'
 import type { RecordedRun } from '../../traces/document/recorded-run.ts'
@@ -11,7 +11,7 @@ export function replayView({ target, verdict, reason, rows }: RecordedRun): Repl
 
 const tones = { reproduced: 'bad', prevented: 'good', conforms: 'good', diverged: 'unsure', inconclusive: 'unsure' } as const
 
-/** The header of the trace, about what the system made of it. */
+/** Adapts a trace's header to describe the outcome of its replay. */
 export function replayHeader(header: ReportHeader, opening: Opening, run: RecordedRun): ReportHeader {
   const { target, verdict, reason, rows, at } = run
   const differing = rows.find(({ isAllowed }) => !isAllowed)
@@ -29,7 +29,7 @@ export function replayHeader(header: ReportHeader, opening: Opening, run: Record
       what: `replay of a ${opening.what}`,
       headline: visible(isOutcome ? `${reason}; the model allows ${differing.model}` : reason),
       rule: { name: `${verdict.charAt(0).toUpperCase()}${verdict.slice(1)}${at === null ? '' : ` at step ${at}`}:`, text: steps },
-      // The bug is the model's: it says nothing of the system.
+      // Omit the descriptions of the model's bugs, which do not apply to the real system.
       about: [],
     },
   }

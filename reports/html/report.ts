@@ -1,4 +1,4 @@
-/** Writes reports: one HTML file that needs nothing else, asks nobody for anything, and runs no script but its own. */
+/** Renders a report as a self-contained HTML file. Its content security policy blocks network access and all other scripts. */
 import { createHash } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
@@ -6,16 +6,21 @@ import { UserError } from '../../checker/index.ts'
 import type { ReportDocument } from './document.ts'
 import { toneSigns } from './tone-signs.ts'
 
-/** The page of a report, whole. */
+/**
+ * Returns the complete HTML of a report.
+ *
+ * @example
+ * writeFileSync('report.html', reportHtml(traceReport(replay(model, trace))))
+ */
 export function reportHtml(document: ReportDocument): string {
   const { title, tone, sentence, opening } = document.header
   return pageHtml(`${toneSigns[tone].sign} ${opening?.headline ?? sentence} · ${title}`, 'report', document)
 }
 
 /**
- * The page with data of its own kind. `data` is text and never markup, whatever it holds.
+ * Returns the page with `data` embedded as JSON. The data is escaped, so it is never parsed as markup.
  *
- * @param connects what the page may connect to, in the words of a content security policy; by default nothing
+ * @param connects the `connect-src` of the content security policy
  */
 export function pageHtml(title: string, kind: 'report' | 'table' | 'explorer', data: unknown, connects = "'none'"): string {
   const { script, style } = built()
@@ -23,7 +28,7 @@ export function pageHtml(title: string, kind: 'report' | 'table' | 'explorer', d
     "default-src 'none'",
     `script-src '${digest(script)}'`,
     `style-src '${digest(style)}'`,
-    // The picture as PNG is drawn from an image of itself.
+    // PNG export loads the SVG as an image.
     'img-src data: blob:',
     `connect-src ${connects}`,
     "base-uri 'none'",
@@ -49,7 +54,7 @@ export function pageHtml(title: string, kind: 'report' | 'table' | 'explorer', d
 `
 }
 
-/** JSON that cannot end the element that it stands in. */
+/** Serializes JSON so that it cannot close the enclosing script element. */
 function inScript(data: unknown): string {
   return JSON.stringify(data).replaceAll('<', '\\u003c').replaceAll('\u2028', '\\u2028').replaceAll('\u2029', '\\u2029')
 }
@@ -69,7 +74,7 @@ interface Built {
 
 let found: Built | undefined
 
-/** What `npm run build` has made of page/, beside this file in the package, and in dist/ where the sources run. */
+/** Loads the built script and style sheet: from page/ in the package, or from dist/ when running from source. */
 function built(): Built {
   if (found !== undefined) return found
   const folder = ['page/', '../../dist/reports/html/page/']
@@ -78,7 +83,7 @@ function built(): Built {
   if (folder === undefined)
     throw new UserError('bad-file', `${fileURLToPath(new URL('page/page.js', import.meta.url))}: the page is not built; run npm run build`)
   const read = (name: string): string => readFileSync(new URL(name, folder), 'utf8')
-  // What would end the element stands in strings only, where a backslash changes nothing.
+  // "</" occurs only in string literals, where the added backslash is harmless.
   found = { script: read('page.js').replaceAll('</', '<\\/'), style: read('page.css') }
   return found
 }

@@ -1,4 +1,4 @@
-/** A judged table of a model as a page: its words side by side, each with the report of the trace that shows it, if there is one. */
+/** Renders a model's table of verdicts as a page. Each cell that has a trace links to its report. */
 import type { CellCheck, Model, TableCell, TableResult } from '../../checker/index.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { replay } from '../../traces/document/replay.ts'
@@ -7,7 +7,7 @@ import { pageHtml } from './report.ts'
 import { traceReport } from './trace-report.ts'
 
 interface TablePageOptions {
-  /** The command that shows the trace of a check again. */
+  /** Returns the command that reproduces a cell's trace. */
   readonly commandOf: (check: CellCheck, property: string) => string
   readonly words: readonly Fact[]
   readonly next: readonly NextCommand[]

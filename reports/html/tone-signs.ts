@@ -1,4 +1,4 @@
-/** Signs and words for verdicts: colour never says it alone. */
+/** A symbol and a word for each tone, so that no verdict relies on colour alone. */
 import type { Tone } from './document.ts'
 
 export const toneSigns: Readonly<Record<Tone, { readonly sign: string; readonly word: string }>> = {

@@ -1,4 +1,3 @@
-/** The report of a trace. */
 import { requireOptions } from '../../core/history-options.ts'
 import { isolated } from '../../core/text/text.ts'
 import type { Replay } from '../../traces/document/replay.ts'
@@ -10,18 +9,24 @@ import { replayHeader, replayView } from './replay-view.ts'
 import { traceView } from './trace-view.ts'
 
 export interface TraceReportOptions {
-  /** The command that finds the trace again. */
+  /** The command that reproduces the trace. */
   readonly command?: string
-  /** Commands to go on with: by default only the one that finds the trace again. */
+  /** Suggested follow-up commands. Defaults to `command`. */
   readonly next?: readonly NextCommand[]
-  /** How it was found: by default what the trace itself says. */
+  /** Facts about the search. Defaults to the strategy and seed recorded in the trace. */
   readonly facts?: readonly Fact[]
-  /** Other properties that are violated, whose traces are not shown. */
+  /** The names of other violated properties, whose traces are not shown. */
   readonly others?: readonly string[]
-  /** Views beside that of the trace. */
+  /** Additional tabs. */
   readonly views?: readonly ReportView[]
 }
 
+/**
+ * Builds the report for a trace.
+ *
+ * @example
+ * const html = reportHtml(traceReport(replay(model, trace)))
+ */
 export function traceReport(replayed: Replay | Drawable, options: TraceReportOptions = {}): ReportDocument {
   requireOptions('traceReport', options, { command: true, next: true, facts: true, others: true, views: true })
   const { command, facts, others = [], views = [] } = options
@@ -44,7 +49,7 @@ export function traceReport(replayed: Replay | Drawable, options: TraceReportOpt
   }
 }
 
-/** What the model was asked with. */
+/** Lists the enabled bugs and the constants as facts. */
 export function modelFacts(bugs: readonly string[], constants: Readonly<Record<string, unknown>>): Fact[] {
   return [
     ...bugs.map((bug) => ({ name: 'bug', value: bug })),
@@ -70,7 +75,7 @@ function headerOf({ trace, sentence: says, finding, refused, outdated }: Drawabl
   }
 }
 
-/** What is wrong here, after what holds in general. */
+/** Returns a finding's message as a suffix, unless it only repeats the property's description. */
 function reasonOf(general: string, message: string): string {
   return message === '' || message === general ? '' : `; here, ${isolated(message)}`
 }

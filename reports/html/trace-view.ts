@@ -1,4 +1,4 @@
-/** A trace as the page of a report shows it: who sent what to whom, what changed, and which properties held when. */
+/** Builds the report view for a trace: its messages, state changes and property values. */
 import { type Json, judgeLasso, type Property, program, type Simulation, type State, simulation } from '../../checker/index.ts'
 import { isLiveness } from '../../checker/language/properties.ts'
 import { sameJson } from '../../core/json.ts'
@@ -26,7 +26,7 @@ export function traceView(replayed: Replay | Drawable, drawn: Drawable = drawabl
   }
 }
 
-/** A path that need not be a trace, and no more than what happens on it. */
+/** Builds the view of an execution, without properties or exports. */
 export function pathView(execution: Execution): Omit<TraceView, 'properties' | 'loop' | 'exports'> {
   const story = tellStory(execution)
   const lanes = new Map(story.nodes.map((node, i) => [node, i]))
@@ -90,7 +90,7 @@ function messagesOf({ steps, inFlight }: TraceStory, lanes: ReadonlyMap<number, 
       know(call, i + 1)
       ended.set(call.name, { at: i + 1, isLost: false })
     }
-    // What arrives without having been sent was there from the start.
+    // A message that was never sent must be in the initial state.
     for (const message of [...arrived, ...lost]) know(message, 0)
     for (const message of arrived) ended.set(message.name, { at: i + 1, isLost: false })
     for (const message of lost) ended.set(message.name, { at: i + 1, isLost: true })
@@ -123,7 +123,7 @@ function partitionsOf({ steps }: TraceStory, lanes: ReadonlyMap<number, number>)
   return partitions
 }
 
-/** The property of the trace comes first; the others are judged in the same states. */
+/** Evaluates every property along the trace. The trace's own property comes first. */
 function stripsOf({ trace, states, program: { model }, finding }: Replay): PropertyStrip[] {
   const { constants, bugs, fairness = true } = trace
   const sim = simulation(program(model, { constants, bugs, fairness }))
@@ -138,14 +138,14 @@ function stripsOf({ trace, states, program: { model }, finding }: Replay): Prope
   return [...said, ...strips.filter(({ name }) => name !== trace.property)]
 }
 
-/** What a trace says without its model: that its property is violated, or witnessed, at its end. */
+/** Builds the strip for a trace without its model, which only has a result for the last state. */
 function recordedStrips({ trace: { property, kind }, execution: { steps }, sentence, finding }: Drawable): PropertyStrip[] {
   if (finding === null || kind === 'path') return []
   const holds = [...steps.map(() => null), kind === 'sometimes']
   return [{ name: property, kind, sentence, holds, first: steps.length, message: visible(findingText(finding)) }]
 }
 
-/** One property in each of these states. */
+/** Evaluates one property in each state. */
 export function stripOf(sim: Simulation, states: readonly State[], name: string, property: Property): PropertyStrip {
   const found = states.map((state, i) => {
     const findings = property.kind === 'step' ? (i === 0 ? [] : sim.judgeStep(states[i - 1] as State, state)) : sim.judge(state)

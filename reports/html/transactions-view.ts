@@ -1,4 +1,4 @@
-/** Transactions, judged at one level, as the page of a report shows them: the cycle that is forbidden, and all of them in time. */
+/** Builds the report view for transactions at one isolation level: the forbidden cycle and a timeline. */
 
 import { verdictText } from '../../histories/drawing/picture-verdict.ts'
 import type { TransactionsVerdict } from '../../histories/verdicts/verify-transactions.ts'
@@ -12,14 +12,14 @@ import { aborted, committed, isRecorded } from '../../properties/isolation/table
 import type { DependencyEdge, TransactionBar, TransactionsView } from './document.ts'
 import { tones } from './history-view.ts'
 
-/** Of more transactions those near the cycle are shown. */
+/** The maximum number of transactions in the view. Those nearest to the cycle are chosen. */
 const transactionsMax = 2000
 
 export function transactionsView({ judgement }: TransactionsVerdict, level: LevelJudgement): TransactionsView {
   const { table } = judgement.facts
   const story = storyOfLevel(level, judgement)
   const edges = story === null ? [] : drawnEdges(story)
-  // The edges may have brought in others: who appears is known only now.
+  // Read the labels only now, because building the edges may label more transactions.
   const cast = story?.cast ?? new Cast(table)
   const shown = nearTo(table, cast.transactions)
   const explanation = story === null ? [] : [...story.explanation.because, story.explanation.conclusion].filter((line) => line !== '')
@@ -38,10 +38,10 @@ export function transactionsView({ judgement }: TransactionsVerdict, level: Leve
   }
 }
 
-/** Cycles of more transactions are told by their number. */
+/** Longer cycles are summarized by their length. */
 const toldMax = 4
 
-/** The name of it, and the orders that contradict each other. */
+/** Returns the anomaly's title and the ordering constraints that contradict each other. */
 function contradictionOf({ name, explanation: { title, conclusion }, cast, edges }: Story): string {
   const isNamed = happenedIn(name) !== null
   const isCycle = edges.length > 1 && edges.every(({ to }, i) => to === edges[(i + 1) % edges.length]?.from)
@@ -67,7 +67,7 @@ function sentenceOf({ because }: LevelJudgement): string {
   }
 }
 
-/** In the order of their beginnings; of too many, those nearest to the ones that are spoken of. */
+/** Returns the transactions to show, by start time. If there are too many, selects those nearest to `mentioned`. */
 function nearTo(table: TransactionTable, spokenOf: readonly number[]): number[] {
   const place = (transaction: number): number => (table.hasTimes ? (table.began[transaction] as number) : transaction)
   const isSaid = (transaction: number): boolean => isRecorded(table, transaction) || spokenOf.includes(transaction)
@@ -81,7 +81,7 @@ function nearTo(table: TransactionTable, spokenOf: readonly number[]): number[] 
   return nearest.sort((a, b) => a - b).map((i) => all[i] as number)
 }
 
-/** @param wrong steps that show what is wrong */
+/** @param wrong the steps that demonstrate the anomaly */
 function barsOf(table: TransactionTable, cast: Cast, shown: readonly number[], wrong: readonly number[]): TransactionBar[] {
   const orders = new Map<number, number>()
   return shown.map((transaction) => {
@@ -93,7 +93,7 @@ function barsOf(table: TransactionTable, cast: Cast, shown: readonly number[], w
   })
 }
 
-/** @param order how many of its session come before it */
+/** @param order the transaction's index within its session */
 function barOf(table: TransactionTable, cast: Cast, transaction: number, order: number): TransactionBar {
   const session = table.session[transaction] as number
   const status = table.status[transaction]
@@ -110,7 +110,7 @@ function barOf(table: TransactionTable, cast: Cast, transaction: number, order: 
   }
 }
 
-/** Characters of a key or value that a page has at most. */
+/** The maximum length of an unabbreviated key or value. */
 const wholeWidth = 10_000
 
 function wholeSteps(table: TransactionTable, transaction: number): string[] {
@@ -118,7 +118,7 @@ function wholeSteps(table: TransactionTable, transaction: number): string[] {
   return Array.from({ length: end - from }, (_, i) => wholeStepText(table, from + i, wholeWidth))
 }
 
-/** Steps of those that the proof does not speak of. */
+/** The maximum number of steps shown for a transaction outside the proof. */
 const stepsMax = 8
 
 function firstSteps(table: TransactionTable, transaction: number): string[] {

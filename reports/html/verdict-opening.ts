@@ -1,4 +1,4 @@
-/** The first lines of the report of a judged history: what went wrong, or how much was judged, and the verdict. */
+/** Builds the summary of a history report. */
 import { plural } from '../../core/text/quantities.ts'
 import type { verdictText } from '../../histories/drawing/picture-verdict.ts'
 import type { AnyVerdict } from '../../histories/verdicts/any-verdict.ts'
@@ -8,11 +8,11 @@ export type JudgedLevel = Parameters<typeof verdictText>[0]
 
 export interface JudgedLevels {
   readonly levels: readonly JudgedLevel[]
-  /** The first of the levels that are shown. */
+  /** The first view of the report. */
   readonly shown: HistoryView | TransactionsView | undefined
-  /** How much was judged: `all 5 operations`. */
+  /** The amount checked, such as `all 5 operations`. */
   readonly extent: string
-  /** Of several levels that imply each other, which tell of the others; else all names are told. */
+  /** A summary of levels that imply each other. Defaults to listing every violated level. */
   readonly summary?: string
 }
 
@@ -34,7 +34,7 @@ export function levelsOpening({ levels, shown, extent, summary }: JudgedLevels):
     : { headline: happened, rule: { name: `${name}:`, text: sentence } }
 }
 
-/** Of several levels, how many have which verdict. */
+/** Summarizes the verdicts of several levels by count. */
 export function levelsText(levels: readonly JudgedLevel[]): string {
   const count = (verdict: JudgedLevel['verdict']): number => levels.filter((level) => level.verdict === verdict).length
   const judged = levels.length - count('inapplicable')
@@ -51,7 +51,7 @@ export function namesOf(levels: readonly JudgedLevel[], verdict: JudgedLevel['ve
     .join(', ')
 }
 
-/** What of the file was not judged, though a reader may think so. */
+/** Returns a note on the parts of the input that were not checked, if any. */
 export function leftOut(found: AnyVerdict): readonly string[] {
   const { unknownReads = 0, unwrittenReads = 0 } = 'kind' in found ? {} : found
   const sentences: readonly (readonly [count: number, what: string, why: string])[] = [
@@ -63,10 +63,14 @@ export function leftOut(found: AnyVerdict): readonly string[] {
   return parts.length === 0 ? [] : [`Not judged: ${parts.join('; ')}.`]
 }
 
-/** @param command what judges the file again; empty where nothing does */
+/**
+ * Returns the suggested follow-up commands.
+ *
+ * @param command the command that repeats the check, or the empty string
+ */
 export function nextOf(found: AnyVerdict, command: string): readonly NextCommand[] {
   if (command === '') return []
-  // Some options are for one level only.
+  // These options cannot be combined with --level all.
   const hasLevels = !('kind' in found && found.kind === 'workload') && !/ --(level|stream|algorithm)\b/.test(command)
   return [
     { what: 'See it again', command },

@@ -1,4 +1,3 @@
-/** The report of a history that was judged. */
 import { basename } from 'node:path'
 import { counted, plural, shortTime } from '../../core/text/quantities.ts'
 import { visible } from '../../core/text/text.ts'
@@ -16,12 +15,18 @@ import { historyView, tones } from './history-view.ts'
 import { transactionsView } from './transactions-view.ts'
 import { type JudgedLevel, leftOut, levelsOpening, levelsText, namesOf, nextOf } from './verdict-opening.ts'
 
-/** Levels that have a view of their own where several were judged. */
+/** The maximum number of levels that get a tab. */
 const levelsMax = 4
-/** Operations in a page, all its views together. */
+/** The maximum number of operations in a report, across all tabs. */
 const operationsMax = 20_000
 
-/** @param command what judges the file again */
+/**
+ * Builds the report for a checked history.
+ *
+ * @param command the command that repeats the check
+ * @example
+ * const html = reportHtml(verdictReport(verdict, 'counterpoint verify history.jsonl'))
+ */
 export function verdictReport(found: AnyVerdict, command: string): ReportDocument {
   const { what, headline, rule, sentence, facts, views } = partsOf(found)
   const verdicts = levelVerdicts(found)
@@ -134,12 +139,12 @@ function workloadParts(found: WorkloadVerdict): Parts {
   }
 }
 
-/** `all 5 operations`, `its only operation` */
+/** Returns a phrase such as `all 5 operations` or `its only operation`. */
 function allOf(count: number, noun: string): string {
   return count === 1 ? `its only ${noun}` : `all ${plural(count, noun)}`
 }
 
-/** Those that are violated, but for what others show already; else the first that holds, or else that is unknown. */
+/** Selects the levels that get a tab: the directly violated ones, or else the first that holds, or else the first that is unknown. */
 function toldOf<L extends JudgedLevel & { readonly because?: { readonly kind: string } }>(levels: readonly L[]): readonly L[] {
   const violated = levels.filter(({ verdict }) => verdict === 'violated')
   const [first] = levels
@@ -156,7 +161,7 @@ function sentenceOf(levels: readonly JudgedLevel[]): string {
   return first !== undefined && levels.length === 1 ? verdictText(first).text : levelsText(levels)
 }
 
-/** Of several levels: which. */
+/** Lists the levels by verdict, if there are several. */
 function levelFacts(levels: readonly JudgedLevel[], verdicts: readonly JudgedLevel['verdict'][]): Fact[] {
   if (levels.length === 1) return []
   return verdicts.flatMap((wanted) => {

@@ -1,4 +1,4 @@
-/** Whether two alternatives are the same action: they are written alike, and so is all that their names stand for. */
+/** Structural equality of actions: two are equal if their syntax trees match and their names resolve to equal definitions. */
 import { getOrMake } from '../../core/get-or-make.ts'
 import { Interner } from '../../core/interner.ts'
 import { textOf } from '../values/value.ts'
@@ -13,10 +13,10 @@ interface Wording {
 export class Meanings {
   readonly #texts: Interner<string> = new Interner((text) => text)
   readonly #wordings: Map<object, Wording> = new Map()
-  /** What is like nothing but itself. */
+  /** IDs of the bindings that are compared by identity. */
   readonly #others: Map<Binding, number> = new Map()
 
-  /** Equal for alternatives that mean the same, though not for all of them. */
+  /** Returns an ID for an action. Equal IDs imply equivalent actions, but equivalent actions may have different IDs. */
   of({ body, scope, guards }: Alternative): number {
     const met = new Map<Binding, number>()
     const written = (tree: object, at: Scope): string => {

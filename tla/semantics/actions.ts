@@ -1,4 +1,10 @@
-/** Actions as searches: each way to make one true is a next state. */
+/**
+ * Compiles actions to backtracking searches for next states, following TLC (Specifying Systems, section 14.2.6).
+ *
+ * Conjuncts run left to right. `x' = e` and `x' \in S` assign x' if it has no value yet, and are tests otherwise. Disjunctions and `\E`
+ * branch. The code is in continuation-passing style: each part calls its continuation once per solution, and undoes its assignments when
+ * that returns.
+ */
 import { type Expression, namesPart } from '../syntax/tree.ts'
 import { elementsOf, equal, isIn, listed } from '../values/operators.ts'
 import type { TlaValue } from '../values/value.ts'
@@ -13,9 +19,9 @@ import { isUnrolling, unrolled } from './recursion.ts'
 import { lateLocals, type Mode, type Operator, type Scope } from './scope.ts'
 import { composition } from './standard.ts'
 
-/** What tells the ways apart: the elements that were chosen on the way. */
+/** The nondeterministic choices on the current branch of the search. They distinguish the successors of one action. */
 export class Choices {
-  /** How many places there are where something is chosen. */
+  /** The number of choice points compiled so far. */
   count = 0
   readonly made: TlaValue[] = []
 
@@ -31,7 +37,7 @@ export class Actions {
   readonly #compiler: Compiler
   readonly #machine: TlaMachine
   readonly choices: Choices = new Choices()
-  /** How many places there are where a variable can get its next value. */
+  /** The number of assignments to primed variables compiled so far. */
   #assignments = 0
 
   constructor(compiler: Compiler) {
@@ -40,8 +46,9 @@ export class Actions {
   }
 
   /**
-   * Runs `then` for every way to make the action true.
-   * @param mode `next` for initial states, where a variable without a prime gets its value
+   * Returns a function that calls `then` once for each solution of the action, until `then` returns true.
+   *
+   * @param mode `next` for an initial predicate, in which unprimed variables are assigned
    */
   search(e: Expression, scope: Scope, mode: Mode, then: Go): Go {
     const compiler = this.#compiler
@@ -109,14 +116,14 @@ export class Actions {
     }
   }
 
-  /** What is said of every element can give variables their next values, as a conjunction can. */
+  /** Compiles `\A` as a conjunction over its elements, so that its body can assign primed variables. */
   #forEvery(e: Extract<Expression, { kind: 'exists' | 'forall' }>, scope: Scope, mode: Mode, then: Go): Go {
     const test = this.#test(e, scope, mode, then)
     if (this.#isPredicate(e, scope, mode)) return test
     const { locals } = this.#machine
     const [{ count }, assigned] = [this.choices, this.#assignments]
     const binder = bind(this.#compiler, e.bounds, scope, mode, conditionOf(e))
-    /** Of each element the locals in which it is bound; and which comes next. */
+    /** A snapshot of the locals for each element, and the index of the next element. */
     let [elements, next]: [readonly (readonly unknown[])[], number] = [[], 0]
     const onward = (): boolean => {
       const kept = [...locals]
@@ -146,7 +153,7 @@ export class Actions {
     })
   }
 
-  /** Whether it says nothing of the next state: then it is true or false, in however many ways. */
+  /** Returns true if `e` has no primes. It is then evaluated as a boolean, without branching. */
   #isPredicate(e: Expression, scope: Scope, mode: Mode): boolean {
     return mode === 'now' && this.#compiler.code(e, scope, mode).level < 2
   }
@@ -178,7 +185,7 @@ export class Actions {
     if (binding === composition) return this.#compose(left as Expression, right as Expression, scope, then)
     if (binding.kind === 'operator')
       return binding.isRecursive ? this.#recursive(binding, e, scope, mode, then) : this.#call(binding, e, scope, mode, then)
-    // An argument or a definition of LET can say what a variable begins with.
+    // In an initial predicate, an operator argument or LET definition can also assign variables.
     if (binding.kind === 'expression' || (binding.kind === 'late' && mode === 'next'))
       return this.search(binding.body, binding.scope, mode, then)
     return this.#test(e, scope, mode, then)
@@ -193,7 +200,10 @@ export class Actions {
     })
   }
 
-  /** Steps of stored traces have no argument for what is chosen behind `=>` or in `Guard!1`, so nothing there is counted. */
+  /**
+   * Compiles a search without counting its choice points. Stored traces have no step argument for choices to the right of `=>` or inside a
+   * subexpression such as `Guard!1`.
+   */
   #uncounted(e: Expression, scope: Scope, mode: Mode, then: Go, searching: () => Go): Go {
     const [{ count }, assigned] = [this.choices, this.#assignments]
     const search = searching()
@@ -207,7 +217,10 @@ export class Actions {
     return afresh(this.#machine, fresh, this.search(operator.body, inner, mode, then))
   }
 
-  /** It is a test as long as all that it reads has a value: a search would go on behind the `\/` that ends the recursion. */
+  /**
+   * Compiles a call of a recursive operator. It is evaluated as a test if possible, because a search would also explore the disjunct after
+   * the base case and never terminate.
+   */
   #recursive(operator: Operator, e: Extract<Expression, { kind: 'name' }>, scope: Scope, mode: Mode, then: Go): Go {
     const { code, run: test } = this.#compiler.test(e, scope, mode)
     const isInner = isUnrolling()
@@ -221,7 +234,7 @@ export class Actions {
     return testOrSearch(test, placed(e.place, call), then)
   }
 
-  /** One step and then another, as one. */
+  /** Compiles the action composition `first \cdot second`. */
   #compose(first: Expression, second: Expression, scope: Scope, then: Go): Go {
     const machine = this.#machine
     const { choices } = this
@@ -253,11 +266,11 @@ export class Actions {
     }
   }
 
-  /** The variable of `x'`, or of `x` in an initial state. */
+  /** Returns the variable that `e` assigns (`x'`, or `x` in an initial predicate), or null. */
   #assigned(e: Expression, scope: Scope, mode: Mode): number | null {
     if (mode === 'next') return variableBehind(this.#compiler, e, scope)
     if (e.kind === 'prime') return variableBehind(this.#compiler, e.body, scope)
-    // An argument may be a variable's next value: Send(m, memory, memory').
+    // An operator argument may be a primed variable: Send(m, memory, memory').
     const binding = e.kind === 'name' && e.args.length === 0 && e.path.length === 0 ? scope.get(e.name) : undefined
     return binding?.kind === 'expression' ? this.#assigned(binding.body, binding.scope, mode) : null
   }
@@ -321,7 +334,7 @@ export class Actions {
   }
 }
 
-/** Searches only where the test reads a variable that has no next value yet. */
+/** Runs `test`, and falls back to `search` if it reads a primed variable that has no value yet. */
 function testOrSearch(test: () => boolean, search: Go, then: Go): Go {
   return () => {
     try {

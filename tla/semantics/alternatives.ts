@@ -1,4 +1,4 @@
-/** Next, taken apart: each alternative is an action of its own, for each element of constant sets that it exists for. */
+/** Splits the next-state action into its disjuncts, and expands `\E` over constant sets into one disjunct per element. */
 import type { Bound, Expression, SourcePlace } from '../syntax/tree.ts'
 import { combinations, elementsOf, listed } from '../values/operators.ts'
 import { type FunctionValue, type TlaValue, textOf } from '../values/value.ts'
@@ -9,21 +9,26 @@ import type { Compiler } from './expressions.ts'
 import type { Candidates } from './machine.ts'
 import type { Binding, Code, Formula, Scope } from './scope.ts'
 
+/** One disjunct of the next-state action, before it is compiled. */
 export interface Alternative extends Formula {
-  /** The operator that it is the body of. */
+  /** The name of the innermost operator that contains the disjunct. */
   readonly name: string
-  /** The elements that it exists for, as TLA+ writes them. */
+  /** The values of the expanded quantifiers, in TLA+ syntax. */
   readonly args: readonly string[]
-  /** What is known of the arguments of that operator, by the names of its parameters. */
+  /** The operator's constant arguments, by parameter name. */
   readonly parameters: readonly (readonly [name: string, value: TlaValue])[]
-  /** What must be true before it is looked at. */
+  /** Conditions that must hold before the body is evaluated. */
   readonly guards: readonly Formula[]
 }
 
-/** With more elements, an alternative is one action that looks for them in each state. */
+/** A quantifier with more combinations than this is not expanded, and is enumerated in each state. */
 const elementsMax = 1024
 
-/** @param path what is known of all alternatives already */
+/**
+ * Splits an action into alternatives.
+ *
+ * @param path the name, arguments and guards inherited from the enclosing expressions
+ */
 export function alternativesOf(
   compiler: Compiler,
   { body: e, scope, fresh }: Formula,
@@ -35,7 +40,7 @@ export function alternativesOf(
   const at = e.kind === 'and' ? e.parts.findIndex((part) => part.kind === 'exists' && compiler.code(part, scope, 'now').level === 2) : -1
   const quantified = e.kind === 'and' ? e.parts[at] : e
   if (quantified?.kind === 'exists') {
-    // What stands beside a quantifier is said of each element, too.
+    // Move the sibling conjuncts inside the quantifier: P /\ \E x : Q becomes \E x : P /\ Q.
     const { parts: beside, scope: outer } = unaffectedBy(quantified, e.kind === 'and' ? e.parts.toSpliced(at, 1) : [], scope)
     const around = (...inner: readonly Expression[]): Expression => {
       if (e.kind !== 'and') return inner.at(-1) as Expression
@@ -51,7 +56,7 @@ export function alternativesOf(
         const guards = [...(path.guards ?? []), ...(e.kind === 'and' ? [] : [{ body: within, scope: inner, fresh: [] }])]
         return go(around(within, body), inner, [], { args: [...path.args, text], guards })
       })
-      // Other elements would be a mistake in the specification, which has consequences all the same.
+      // Elements outside the expected range indicate a bug in the specification, but their steps must still be explored.
       if (some.others === null) return found
       const { beyond, inner, slot } = some.others
       const rest = leaf(
@@ -86,7 +91,7 @@ function leaf(formula: Formula, { name, args, guards = [], parameters = [] }: Pa
   return { name, args, guards, parameters, ...formula }
 }
 
-/** Conjuncts that mean the same inside a quantifier as beside it, where a name that it binds may stand for something else. */
+/** Prepares conjuncts to move inside a quantifier without capturing its bound names. */
 function unaffectedBy(
   { bounds }: Extract<Expression, { kind: 'exists' | 'forall' }>,
   conjuncts: readonly Expression[],
@@ -103,18 +108,25 @@ function unaffectedBy(
   return { parts, scope: inner }
 }
 
-/** A quantifier over a set in the state that is expected to have few elements which matter, for each of them by itself. */
+/** A quantifier over a state-dependent set, expanded into one instance per candidate element. */
 export interface Each<E> {
   readonly each: readonly { readonly inner: Scope; readonly text: string }[]
-  /** That the set has the element. */
+  /** The test that the candidate is in the set. */
   readonly within: Expression
-  /** What is said of it. */
+  /** The quantifier's body, including any remaining bounds. */
   readonly body: Expression
-  /** The same quantifier over whatever else is in the set, which is in a local that is to be forgotten before each run; `null`: there is nothing else. */
+  /**
+   * The same quantifier over the set's unexpected elements, or null if there can be none. The local `slot` caches them and must be cleared
+   * before each run.
+   */
   readonly others: { readonly beyond: E; readonly inner: Scope; readonly slot: number } | null
 }
 
-/** @param condition what the elements satisfy that matter */
+/**
+ * Expands a quantifier over the first bound whose candidates are known statically. Returns null if there is none.
+ *
+ * @param condition a predicate that every relevant element satisfies, used to drop candidates
+ */
 export function eachOf<E extends Extract<Expression, { kind: 'exists' | 'forall' }>>(
   compiler: Compiler,
   e: E,
@@ -159,9 +171,9 @@ function named(place: SourcePlace, name: string): Expression {
   return { place, kind: 'name', name, args: [], path: [] }
 }
 
-/** With more candidates, looking for them in each state costs less. */
+/** With more candidates than this, enumerating the set in each state is faster. */
 const candidatesMax = 64
-/** No specification can have this name. */
+/** Not a valid TLA+ identifier, so it cannot clash. */
 const othersName = '(others)'
 
 function constantOf(compiler: Compiler, e: Expression, scope: Scope): TlaValue | null {
@@ -170,8 +182,9 @@ function constantOf(compiler: Compiler, e: Expression, scope: Scope): TlaValue |
 }
 
 /**
- * The scopes inside a quantifier over constant sets, one for each choice; `null` where the sets depend on the state, or are too large.
- * @param mayHaveLocals whether arguments and definitions of LET count as constants where their values are
+ * Returns one scope per combination of a quantifier's bound values, or null if its sets are not constant or are too large.
+ *
+ * @param mayHaveLocals whether to accept sets that read constant-valued operator arguments or LET definitions
  */
 export function constantBounds(
   compiler: Compiler,

@@ -1,20 +1,21 @@
-/** Code made of expressions: how parts become a whole, and what is said where something goes wrong. */
+/** Utilities for compiling expressions to closures: combining levels, caching, and adding source locations to errors. */
 import { isUserError, UserError } from '../../core/errors.ts'
 import { placeText } from '../syntax/tokens.ts'
 import type { SourcePlace } from '../syntax/tree.ts'
 import { AssertProblem, NoValueYet, type Operand, TlaProblem } from '../values/value.ts'
 import type { Code } from './scope.ts'
 
-/** Runs what follows for each choice; `true`: enough has been found. */
+/** The rest of a backtracking search. Returns true to stop the search. */
 export type Go = () => boolean
 
-/** Of code that reads no local. */
+/** The value of `Code.from` for code that reads no locals. */
 export const none: number = Number.POSITIVE_INFINITY
 
 export function constant(run: () => Operand): Code {
   return { run, level: 0, from: none }
 }
 
+/** Returns the highest level, and the lowest local slot read, among `codes`. */
 export function combined(codes: readonly Code[]): Pick<Code, 'level' | 'from'> {
   let level: Code['level'] = 0
   let from = none
@@ -33,7 +34,7 @@ export function once(run: () => Operand): () => Operand {
   }
 }
 
-/** Of code that depends on the present state alone: its value, evaluated once in each. */
+/** Caches the value of state-level code until the state changes. Code that reads locals, or has another level, is returned as it is. */
 export function oncePerState(machine: { readonly turn: number }, code: Code): Code {
   if (code.level !== 1 || code.from < none) return code
   let turn = -1
@@ -52,7 +53,10 @@ export function failure(place: SourcePlace | undefined, message: string): UserEr
   return new UserError('bad-model', place === undefined ? message : `${placeText(place)}: ${message}`)
 }
 
-/** Evaluates something before its guards are. Where that fails, it is left to the states in which they are true. */
+/**
+ * Evaluates something at compile time, ahead of its guards. Returns null on an evaluation error, which then surfaces only in a state that
+ * satisfies the guards.
+ */
 export function early<T>(evaluate: () => T | null): T | null {
   try {
     return evaluate()
@@ -62,20 +66,20 @@ export function early<T>(evaluate: () => T | null): T | null {
   }
 }
 
-/** A temporal formula where a value is needed. */
+/** Thrown when a temporal formula is used as a value. */
 export class TemporalUse extends UserError {
   constructor(place: SourcePlace, message: string) {
     super('bad-model', `${placeText(place)}: ${message}`)
   }
 }
 
-/** An `Assert` that is false, with its place. */
+/** A failed `Assert`, with its source location. */
 export class FailedAssert extends UserError {}
 
-/** A variable that is read before it has a value, with the place. */
+/** Thrown, with a source location, when a variable is read before it is assigned. */
 export class ReadTooEarly extends UserError {}
 
-/** The first place that knows of a problem is the nearest. */
+/** Converts an evaluation error to a `UserError` at `place`. Other errors pass through, so the innermost location wins. */
 export function located(error: unknown, place: SourcePlace): unknown {
   if (error instanceof AssertProblem) return new FailedAssert('bad-model', `${placeText(place)}: ${error.message}`)
   if (error instanceof NoValueYet) return new ReadTooEarly('bad-model', `${placeText(place)}: ${error.message}`)
@@ -84,7 +88,7 @@ export function located(error: unknown, place: SourcePlace): unknown {
   return error instanceof TlaProblem ? failure(place, error.message) : error
 }
 
-/** The same, with the place in what goes wrong. Calls are what evaluation spends its time on, so the most frequent code catches by itself. */
+/** Wraps `run` to add a source location to its errors. Hot paths inline the try/catch instead, because calls dominate evaluation time. */
 export function placed<T>(place: SourcePlace, run: () => T): () => T {
   return () => {
     try {

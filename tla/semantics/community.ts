@@ -34,7 +34,7 @@ const injections = (from: Operand, to: Operand): TlaValue => functionsThat(from,
 const surjections = (from: Operand, to: Operand): TlaValue => functionsThat(from, to, (f) => isOnto(f, to))
 const bijections = (from: Operand, to: Operand): TlaValue => functionsThat(from, to, (f) => isInjective(f) && isOnto(f, to))
 
-/** For each value, the first argument that has it; for one that the function does not have, the first argument of all. */
+/** Maps each element of `to` to its first preimage in `from`, or to the first element of `from` if it has none. */
 const inverse = (f: Operand, from: Operand, to: Operand): TlaValue =>
   functionOf(
     elementsOf(to).map((value) => {
@@ -51,7 +51,7 @@ const foldLeft = (step: Callable, start: Operand, list: readonly TlaValue[]): Op
   list.reduce<Operand>((sum, value) => step(sum, value), start)
 const foldRight = (step: Callable, list: readonly TlaValue[], start: Operand): Operand =>
   list.reduceRight<Operand>((sum, value) => step(value, sum), start)
-/** `SortSeq(s, before)`: each value is put behind the last one that it does not belong before. */
+/** Implements `SortSeq(s, before)` as an insertion sort. */
 export const sorted = (values: readonly TlaValue[], before: Callable): TlaValue =>
   sequence(
     values.reduce<TlaValue[]>((all, value) => all.toSpliced(all.findLastIndex((other) => !isTrue(before(value, other))) + 1, 0, value), []),
@@ -99,7 +99,7 @@ const operators: Readonly<Record<string, (...args: never[]) => Operand>> = {
   Surjection: surjections,
   Bijection: bijections,
   ExistsInjection: (from: Operand, to: Operand) => elementsOf(from).length <= elementsOf(to).length,
-  // Nothing but the empty function leads to the empty set.
+  // A function into the empty set exists only if its domain is empty.
   ExistsSurjection: (from: Operand, to: Operand) =>
     elementsOf(to).length === 0 ? elementsOf(from).length === 0 : elementsOf(from).length >= elementsOf(to).length,
   ExistsBijection: (from: Operand, to: Operand) => elementsOf(from).length === elementsOf(to).length,
@@ -207,7 +207,7 @@ const withOperators: Readonly<Record<string, Native>> = {
           throw new TlaProblem(`MapThenFoldSet: ${textOf(next)} was chosen from ${textOf(rest)}, which does not have it`)
         chosen.push(next)
       }
-      // What is chosen first is added last.
+      // The first element chosen is folded in last.
       return chosen.reduceRight<Operand>((all, value) => step(map(value), all), start)
     },
     [2, 0, 1, 1, 0],
@@ -242,7 +242,7 @@ export const community: Readonly<Record<string, Native>> = {
   ...withOperators,
 }
 
-/** All ways to take so many of some elements, in their order. */
+/** Returns all subsets of `count` elements, each in the original order. */
 function selections(count: number, elements: readonly TlaValue[]): (readonly TlaValue[])[] {
   if (count <= 0) return count === 0 ? [[]] : []
   const firsts = elements.slice(0, Math.max(0, elements.length - count + 1))

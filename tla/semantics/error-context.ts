@@ -1,4 +1,4 @@
-/** What an expression that has no value was given. */
+/** Adds the values of variables to evaluation errors. */
 import type { Expression } from '../syntax/tree.ts'
 import { textOf } from '../values/value.ts'
 import type { CompileContext } from './context.ts'
@@ -6,7 +6,7 @@ import type { Mode, Scope } from './scope.ts'
 
 const textMax = 200
 
-/** The variables, arguments and bound names in some expressions with their present values, as the end of a sentence. */
+/** Returns a suffix such as `, where x = 1` for the variables, arguments and bound names in `expressions`. Empty if there are none. */
 export function valuesIn(compiler: CompileContext, expressions: readonly Expression[], scope: Scope, mode: Mode): string {
   const texts = new Map<string, string>()
   const look = (node: unknown): void => {
@@ -17,7 +17,7 @@ export function valuesIn(compiler: CompileContext, expressions: readonly Express
         const text = textOf(compiler.code(e, scope, mode).run())
         if (text !== e.name) texts.set(e.name, `${e.name} = ${text.length > textMax ? `${text.slice(0, textMax)} …` : text}`)
       } catch {
-        // It has no value here, and was not needed.
+        // Omit a name that cannot be evaluated here.
       }
     } else for (const part of Object.values(node)) look(part)
   }

@@ -1,4 +1,4 @@
-/** Temporal formulas, taken apart into what the checker decides: invariants, properties of steps and of whole executions. */
+/** Decomposes temporal formulas into the forms that the checker supports: invariants, action properties and liveness properties. */
 import type { Expression } from '../syntax/tree.ts'
 import { constantBounds } from './alternatives.ts'
 import { enter, opened, standsForItself } from './calls.ts'
@@ -6,30 +6,34 @@ import { early, failure } from './code.ts'
 import type { Compiler } from './expressions.ts'
 import type { Formula, Scope } from './scope.ts'
 
-/** `of`: the elements that quantifiers say it of, as TLA+ writes them. */
+/** One conjunct of a temporal formula. `of` lists the values of the enclosing `\A` quantifiers, in TLA+ syntax. */
 export type TemporalClaim = ClaimForm & { readonly of?: readonly string[] }
 
 type ClaimForm =
-  /** Of initial states. */
+  /** A predicate on initial states. */
   | ({ readonly kind: 'begins' } & Formula)
   | ({ readonly kind: 'always' | 'steps' | 'eventually' | 'stabilizes' } & Formula)
-  /** Of states, or of steps that do as well. */
+  /** `[]<>P`, or `[]<>P \/ []<><<A>>_v` if `steps` is set. */
   | ({ readonly kind: 'alwaysEventually'; readonly steps: Formula | null } & Formula)
-  /** `<>[][A]_v`: from some moment on, there are only such steps. */
+  /** `<>[][A]_v`: eventually every step satisfies `[A]_v`. */
   | ({ readonly kind: 'last' } & Formula)
-  /** Of the executions that begin in such a state. */
+  /** `P => F` for a state predicate P: F holds for the behaviours that start in P. */
   | { readonly kind: 'from'; readonly condition: Formula; readonly then: TemporalClaim }
   | { readonly kind: 'leadsTo'; readonly from: Formula; readonly to: Formula }
-  /** `[]<><<A>>_v`: such steps are taken again and again. */
+  /** `[]<><<A>>_v`: infinitely many such steps occur. */
   | ({ readonly kind: 'takes' } & Formula)
-  /** `steps`: `<<A>>_v`. */
+  /** `WF_v(A)` or `SF_v(A)`. `steps` is `<<A>>_v`. */
   | ({
       readonly kind: 'fair'
       readonly strength: 'weak' | 'strong'
       readonly steps: Expression
     } & Formula)
 
-/** @throws UserError for a formula that is none of these, or a conjunction of them */
+/**
+ * Splits a temporal formula into its conjuncts.
+ *
+ * @throws UserError if a conjunct has an unsupported form
+ */
 export function claimsOf(compiler: Compiler, formula: Formula): TemporalClaim[] {
   const { body: e, scope, fresh } = formula
   const at = (body: Expression): Formula => ({ body, scope, fresh })
@@ -103,14 +107,14 @@ export function claimsOf(compiler: Compiler, formula: Formula): TemporalClaim[] 
   )
 }
 
-/** `~[]<>P` says `<>[]~P`. */
+/** Negates a formula, pushing the negation inwards: `~[]<>P` becomes `<>[]~P`. */
 function negated(e: Expression): Expression {
   if (e.kind === 'always') return { ...e, kind: 'eventually', body: negated(e.body) }
   if (e.kind === 'eventually') return { ...e, kind: 'always', body: negated(e.body) }
   return { place: e.place, kind: 'name', name: '~', args: [e], path: [] }
 }
 
-/** `[]P => <>Q` says `<>(~P \/ Q)`, where both can be written in one scope. */
+/** Rewrites `[]P => <>Q` as `<>(~P \/ Q)` and returns the inner predicate. Both sides must share a scope. Returns null for other forms. */
 function escaping(compiler: Compiler, from: Formula, to: Formula): Formula | null {
   if (from.body.kind !== 'always' || to.body.kind !== 'eventually') return null
   const [{ body: stays, place }, { body: goal }] = [from.body, to.body]
@@ -147,18 +151,21 @@ function alwaysClaims(compiler: Compiler, formula: Formula): TemporalClaim[] {
   const [from, to] = body.kind === 'name' ? body.args : []
   if (body.kind === 'name' && body.name === '=>' && from !== undefined && to !== undefined) {
     const then = opened(compiler, at(to))
-    // [](P => []P): once true, it stays so.
+    // [](P => []P) is equivalent to the action property P => P'.
     if (then.body.kind === 'always' && !isTemporal(compiler, from, scope) && isSame(compiler, at(from), { ...then, body: then.body.body }))
       return [{ kind: 'steps', ...at({ ...body, args: [from, { place: body.place, kind: 'prime', body: from }] }) }]
     if (then.body.kind === 'eventually')
       return [{ kind: 'leadsTo', from: plain(compiler, at(from)), to: plain(compiler, { ...then, body: then.body.body }) }]
   }
-  // [](P ~> Q) and [][]P say no more than what is inside.
+  // [](P ~> Q) is equivalent to P ~> Q, and [][]P to []P.
   if (body.kind === 'always' || (body.kind === 'name' && body.name === '~>')) return claimsOf(compiler, open)
   throw failure(body.place, 'this formula behind [] is not supported; write []P, [][A]_v, []<>P or [](P => <>Q)')
 }
 
-/** Whether two formulas are written alike in one place, or are names for the same: instances can have others by the same name. */
+/**
+ * Returns true if two formulas have equal syntax in the same scope, or are names with the same binding. Equal names are not enough across
+ * instances.
+ */
 function isSame(compiler: Compiler, one: Formula, other: Formula): boolean {
   if (one.scope === other.scope && shapeOf(one.body) === shapeOf(other.body)) return true
   const [a, b] = [one, other].map(({ body, scope }) =>
@@ -185,7 +192,7 @@ export function isTemporal(compiler: Compiler, e: Expression, scope: Scope): boo
   if (e.kind === 'if') return is(e.then) || is(e.else)
   if (e.kind === 'forall' || e.kind === 'exists') {
     const { bounds } = early(() => ({ bounds: constantBounds(compiler, e, scope, true) })) ?? { bounds: [] }
-    // Of the elements of a set that is empty or has no value, anything will do.
+    // If the set is empty or fails to evaluate, bind the names to a placeholder.
     const names = e.bounds.flatMap((bound) => bound.names.flat()).map((name) => [name, { kind: 'value', value: false }] as const)
     return bounds !== null && is(e.body, bounds[0]?.inner ?? scope.with(names))
   }

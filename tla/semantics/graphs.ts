@@ -1,19 +1,19 @@
-/** Modules whose names mean something else elsewhere: Graphs, UndirectedGraphs and SVG. */
+/** The community modules Graphs, UndirectedGraphs and SVG. Their names clash with others, so they are not in the global scope. */
 import { changed, elementsOf, functionIn, isIn, listed, sequencesOver } from '../values/operators.ts'
 import { FunctionValue, functionOf, LazySet, type Operand, sequence, setOf, type TlaValue } from '../values/value.ts'
 import { applied } from './machine.ts'
 import { type Binding, plain } from './scope.ts'
 import { refusing } from './standard.ts'
 
-/** A graph is a record of its nodes and its edges. */
+/** A graph record, indexed for traversal. */
 interface Graph {
   readonly nodes: readonly TlaValue[]
   readonly edges: readonly TlaValue[]
-  /** To which nodes an edge leads from each. */
+  /** The successors of each node. */
   readonly next: ReadonlyMap<TlaValue, ReadonlySet<TlaValue>>
 }
 
-/** The two ends of an edge: of a pair, or of a set of one or two. */
+/** Returns the endpoints of an edge, which is a pair or a set of one or two nodes. */
 const endsOf = (edge: TlaValue): readonly TlaValue[] => {
   if (edge instanceof FunctionValue) return edge.values
   const [a, b] = elementsOf(edge)
@@ -129,7 +129,7 @@ const undirected: Readonly<Record<string, Binding>> = {
 }
 
 const drawn = 'show --html draws traces'
-/** For an ALIAS, which nobody asks for. */
+/** Stubs, so that specifications that use SVG in an ALIAS can load. */
 const drawing = refusing({
   Line: [5, drawn],
   Circle: [4, drawn],
@@ -139,7 +139,7 @@ const drawing = refusing({
   SVGElemToString: [1, drawn],
 })
 
-/** Built-in modules whose names are known only where they are extended. */
+/** Built-in modules whose operators are in scope only where the module is extended. */
 export const libraries: ReadonlyMap<string, Readonly<Record<string, Binding>>> = new Map([
   ['Graphs', directed],
   ['UndirectedGraphs', undirected],

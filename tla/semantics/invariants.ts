@@ -1,4 +1,4 @@
-/** An invariant in parts, each of which reads little of the state, so that it is judged once for many states. */
+/** Splits an invariant into conjuncts with small read sets, so that each cached result serves many states. */
 import { isUserError } from '../../core/errors.ts'
 import type { Expression } from '../syntax/tree.ts'
 import { isIn, listed } from '../values/operators.ts'
@@ -11,10 +11,14 @@ import type { Compiler } from './expressions.ts'
 import type { VariablePart } from './parts.ts'
 import type { Code, Formula } from './scope.ts'
 
-/** With more parts, asking for each costs more than it saves. */
+/** With more parts than this, the lookups cost more than they save. */
 const partsMax = 1000
 
-/** @param partsOf how a variable is kept */
+/**
+ * Returns the conjuncts of an invariant as tests, by label.
+ *
+ * @param partsOf returns a variable's slot layout
+ */
 export function partsOfInvariant(
   compiler: Compiler,
   name: string,
@@ -27,7 +31,7 @@ export function partsOfInvariant(
     parts.set(known === 0 ? label : `${label} #${known + 1}`, parts.size === 0 ? test : guarded(test))
   }
   let undivided: (() => boolean) | undefined
-  /** A part may have no value where one before it is false: that is a violation, and no error. */
+  /** A conjunct may fail to evaluate when an earlier one is false. That is a violation, not an error. */
   const guarded = (test: () => boolean) => (): boolean => {
     try {
       return test()
@@ -68,7 +72,7 @@ export function partsOfInvariant(
     const { beyond, inner, slot } = some.others
     put(`${label}[others]`, compiler.formula({ body: beyond, scope: inner, fresh: [...fresh, slot] }))
   }
-  /** `f \in [D -> R]` says something of each element of the function, which may be a function itself. */
+  /** Splits `f \in [D -> R]` into one membership test per stored part of `f`. Returns false for other formulas. */
   const addElements = (label: string, { body, scope, fresh }: Formula): boolean => {
     const [f, set] = body.kind === 'name' && body.name === '\\in' && body.path.length === 0 ? body.args : []
     if (f?.kind !== 'name' || set === undefined || fresh.length > 0) return false
@@ -92,7 +96,7 @@ export function partsOfInvariant(
   return parts
 }
 
-/** The parts of a function, with what a set of functions says of each. */
+/** Pairs each part of a variable with its range in a set of functions or records. */
 function elementsWithin(
   compiler: Compiler,
   part: VariablePart,

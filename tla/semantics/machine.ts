@@ -1,44 +1,44 @@
-/** What expressions read while they run: locals, the state, and what is known of the next one. */
+/** The run-time environment of compiled expressions: locals, the current state and the partly assigned next state. */
 import { isIn } from '../values/operators.ts'
 import { FunctionValue, type ListedSet, NoValueYet, type Operand, setOf, TlaProblem, type TlaValue, textOf } from '../values/value.ts'
 import { type Changes, partAt, type VariablePart, withChanges } from './parts.ts'
 import type { Callable, Mode } from './scope.ts'
 
-/** The variables of a state. */
+/** Read access to the variables of a state. The fine-grained methods keep read sets small. */
 export interface VariableStore {
   whole(variable: number): TlaValue
-  /** What a function has at an argument, and that function at the next one; each may be kept by itself. */
+  /** Returns `x[a][b]...` for a path of arguments, reading as few slots as possible. */
   at(variable: number, path: readonly TlaValue[]): TlaValue
-  /** The value of a part, or `null` where a function around it is kept whole in this state. */
+  /** Returns the value of a part, or null if an enclosing function is stored whole in this state. */
   part(part: VariablePart): TlaValue | null
-  /** How a variable is kept; `null` where that does not matter. */
+  /** Returns a variable's slot layout, or null if the store has none. */
   partsOf(variable: number): VariablePart | null
-  /** Of a set that can be asked for an element without being read as a whole, whether it has it; else `null`. */
+  /** Tests membership in a set variable without reading all of it. Returns null if it is not stored per element. */
   has(variable: number, element: TlaValue): boolean | null
-  /** Of a set that is kept element by element, what it has besides the elements that it was expected to have; else `null`. */
+  /** Returns the elements of a set variable that are outside its expected range, or null if it is not stored per element. */
   others(variable: number): readonly TlaValue[] | null
 }
 
-/** A set that is a variable, with some of the elements that it is expected to have. */
+/** The elements of a set variable's expected range that a quantifier must consider. */
 export interface Candidates {
   readonly variable: number
   readonly elements: readonly TlaValue[]
-  /** Whether an element that was not expected counts, too. */
+  /** Filters the elements outside the expected range. */
   readonly accepts: (value: TlaValue) => boolean
 }
 
-/** A function that differs from that of the state in a few parts. */
+/** A next value, expressed as changes to parts of the current function. */
 export interface Patch {
   readonly changes: Changes
 }
 
-/** A set that differs from that of the state in a few elements. */
+/** A next value, expressed as changes to the current set. */
 export interface SetPatch {
   readonly added: readonly TlaValue[]
   readonly removed: readonly TlaValue[]
 }
 
-/** Sets that can have more elements are kept as a whole. */
+/** A set variable with a larger range is stored whole. */
 export const knownMax = 1024
 
 export const same = 'same as before'
@@ -58,19 +58,19 @@ export function stateOf(values: readonly TlaValue[]): VariableStore {
 
 export class TlaMachine {
   readonly names: string[] = []
-  /** What the variables of instances are now, which are numbered behind the others. */
+  /** The current values of substituted instance variables. Their indices follow those of `names`. */
   readonly mapped: (() => TlaValue)[] = []
   readonly locals: (Operand | Callable | undefined)[] = []
   slots = 0
-  /** Of variables that hold sets, what their elements are among as far as is known. */
+  /** The expected range of elements of each set variable, if known. */
   readonly ranges: Map<number, Operand> = new Map()
-  /** Counts the states that were looked at, so that what depends on the state alone can be evaluated once in each. */
+  /** Incremented whenever the current state changes, to invalidate per-state caches. */
   turn = 0
   #store: VariableStore | null = null
-  /** The next state, where it is known as a whole. */
+  /** The complete next state when a given step is being checked, or null while successors are being generated. */
   after: VariableStore | null = null
   next: (Next | undefined)[] = []
-  /** The variables whose next values were looked at, while somebody wants to know. */
+  /** Records the primed variables read during a `whileUnchanged` evaluation. */
   #consulted: Set<number> | null = null
 
   get store(): VariableStore | null {
@@ -87,7 +87,10 @@ export class TlaMachine {
     return this.slots++
   }
 
-  /** Runs something in the state that `next` leads to, where the values of some locals are others, and then goes back. */
+  /**
+   * Calls `run` with the next state as the current state, then restores the machine. `ofState` lists the slots that cache state-dependent
+   * values.
+   */
   inNext(run: () => boolean, ofState: readonly number[]): boolean {
     const { store, next, after } = this
     const values = this.names.map((_, variable) => this.nextOf(variable))
@@ -117,13 +120,16 @@ export class TlaMachine {
     return this.store.at(variable, path)
   }
 
-  /** The candidates, which are still to be asked for, and whatever else the set has; `null` where it has to be read as a whole. */
+  /**
+   * Returns the candidates plus the accepted unexpected elements of the set. The caller must still test each for membership. Returns null
+   * if the set must be read whole.
+   */
   asked({ variable, elements, accepts }: Candidates, mode: Mode): readonly TlaValue[] | null {
     const others = (mode === 'now' ? this.store : this.after)?.others(variable) ?? null
     return others === null || others.length === 0 ? others && elements : setOf([...elements, ...others.filter(accepts)]).elements
   }
 
-  /** What a set has besides the elements that it is expected to have. */
+  /** Returns the accepted elements of a set variable that are outside its expected range. */
   others({ variable, accepts }: Candidates): TlaValue {
     const known = this.ranges.get(variable) as Operand
     const others = this.store?.others(variable) ?? (this.now(variable) as ListedSet).elements.filter((element) => !isIn(element, known))
@@ -135,7 +141,7 @@ export class TlaMachine {
     return this.next[variable]
   }
 
-  /** Evaluates something of the next state once, for as long as the variables that it reads keep the next values that they were given. */
+  /** Caches a primed expression until the state, or the assignment of a primed variable that it read, changes. */
   whileUnchanged(run: () => Operand): () => Operand {
     let known: { readonly turn: number; readonly changes: readonly [number, Next | undefined][]; readonly value: Operand } | null = null
     return () => {
@@ -182,14 +188,14 @@ export class TlaMachine {
       if (!changed.every((argument, i) => i >= path.length || argument === path[i])) continue
       return changed.length > path.length ? path.reduce(applied, this.nextOf(variable)) : path.slice(changed.length).reduce(applied, value)
     }
-    // Outside of the domain, the error has to show the function as it will be.
+    // If the path leaves the domain, build the next value, so that the error message shows it.
     return partAt(this.store?.partsOf(variable) as VariablePart, path) === null
       ? path.reduce(applied, this.nextOf(variable))
       : this.nowAt(variable, path)
   }
 }
 
-/** Whether a variable, now or next, is a set with this element. */
+/** Tests whether a set variable, or its primed form, contains an element. */
 export function holds(machine: TlaMachine, variable: number, element: TlaValue, mode: Mode): boolean {
   const { store, after } = machine
   if (variable >= machine.names.length) return isIn(element, mode === 'now' ? machine.now(variable) : machine.nextOf(variable))

@@ -1,24 +1,28 @@
-/** Functions element by element: each has a place of its own in the states of a model, and so have the elements of functions among them. */
+/** Splits function-valued variables recursively into one state slot per element. */
 import { changed } from '../values/operators.ts'
 import { FunctionValue, type ListedSet, placeIn, type TlaValue, textOf } from '../values/value.ts'
 
-/** A variable, or an element of a function that it is. */
+/** A node in a variable's slot layout: the variable itself or a nested element. */
 export interface VariablePart {
   readonly name: string
-  /** The arguments that lead to it. */
+  /** The function arguments that lead from the variable to this part. */
   readonly path: readonly TlaValue[]
-  /** Of a function that is kept element by element. */
+  /** The domain if this part is split further, or null for a leaf. */
   readonly domain: ListedSet | null
-  /** Its elements, in the order of the domain. */
+  /** The children, in domain order. */
   readonly parts: readonly VariablePart[]
-  /** The names of the slots that hold it. */
+  /** The slot names of all leaves below this part. */
   readonly slots: readonly string[]
 }
 
-/** Larger functions are kept whole. */
+/** The maximum number of slots per variable. */
 const slotsMax = 64
 
-/** @param values what the part is in the initial states */
+/**
+ * Chooses a slot layout. A function is split only if it has the same domain in every initial state.
+ *
+ * @param values the part's values in the initial states
+ */
 export function partOf(name: string, values: readonly TlaValue[], path: readonly TlaValue[] = []): VariablePart {
   const whole: VariablePart = { name, path, domain: null, parts: [], slots: [name] }
   const [first] = values
@@ -44,7 +48,7 @@ function memberText(argument: TlaValue): string {
   return typeof argument === 'string' && /^[A-Za-z_]\w*$/.test(argument) ? `.${argument}` : `[${textOf(argument)}]`
 }
 
-/** The smallest part that a path leads into; `null` where it leads outside a domain. */
+/** Returns the deepest part along a path, or null if the path leaves a domain. */
 export function partAt(root: VariablePart, path: readonly TlaValue[]): VariablePart | null {
   let part = root
   while (part.domain !== null && part.path.length < path.length) {
@@ -55,7 +59,7 @@ export function partAt(root: VariablePart, path: readonly TlaValue[]): VariableP
   return part
 }
 
-/** A function that differs from that of the state in a few parts, none within another. */
+/** New values for some parts of a variable. No part contains another. */
 export type Changes = ReadonlyMap<VariablePart, TlaValue>
 
 export function withChanges(value: TlaValue, changes: Changes): TlaValue {

@@ -1,4 +1,4 @@
-/** Next values that differ from the present ones in a few elements. A step that changes only these need not read the others. */
+/** Compiles assignments that change only some elements of a variable to patches, so that the step does not read the rest. */
 import { contains, type ExceptUpdate, type Expression, isBare } from '../syntax/tree.ts'
 import { elementsOf, isInfinite, listed } from '../values/operators.ts'
 import type { TlaValue } from '../values/value.ts'
@@ -10,12 +10,15 @@ import type { Patch, SetPatch } from './machine.ts'
 import { partAt, type VariablePart } from './parts.ts'
 import type { Binding, Scope } from './scope.ts'
 
-/** Of `x' = e`, where `e` has such a form. It gives `null` in states in which the variable is not kept element by element. */
+/**
+ * Compiles `x' = e` to a patch, or returns null if `e` has no suitable form. The compiled function returns null in states in which the
+ * patch does not apply.
+ */
 export function patchOf(compiler: Compiler, variable: number, e: Expression, scope: Scope): (() => Patch | SetPatch | null) | null {
   return exceptPatch(compiler, variable, e, scope) ?? setPatch(compiler, variable, e, scope) ?? elementPatch(compiler, variable, e, scope)
 }
 
-/** The variable that an expression is another name for. */
+/** Returns the index of the variable that `e` is an alias for, or null. */
 export function variableBehind(compiler: Compiler, e: Expression, scope: Scope): number | null {
   if (e.kind !== 'name' || e.args.length > 0 || scope.get(e.path[0]?.name ?? e.name) === undefined) return null
   const { binding } = compiler.resolve(e, scope)
@@ -28,7 +31,7 @@ export function variableBehind(compiler: Compiler, e: Expression, scope: Scope):
   return binding.kind === 'variable' ? binding.index : null
 }
 
-/** `[x EXCEPT ![i] = ...]` of a function that is kept element by element needs no other element. */
+/** Compiles `[x EXCEPT ![i] = ...]` to a patch. */
 function exceptPatch(compiler: Compiler, variable: number, e: Expression, scope: Scope): (() => Patch | null) | null {
   if (e.kind !== 'except' || variableBehind(compiler, e.function, scope) !== variable) return null
   const { machine } = compiler
@@ -41,9 +44,9 @@ function exceptPatch(compiler: Compiler, variable: number, e: Expression, scope:
     for (const { path, change } of updates) {
       const to = path()
       const part = partAt(root, to)
-      // One within another: the function is changed as a whole.
+      // Parts at different depths may overlap, so fall back to computing the whole function.
       if (part === null || [...changes.keys()].some((other) => other.path.length !== part.path.length)) return null
-      // In this state, it may be a function with another domain.
+      // The function may have a different domain in this state.
       const old = changes.get(part) ?? store.part(part)
       if (old === null) return null
       changes.set(part, change(old, to.slice(part.path.length)))
@@ -52,7 +55,7 @@ function exceptPatch(compiler: Compiler, variable: number, e: Expression, scope:
   }
 }
 
-/** `[i \in S |-> ... x[i] ...]` needs no element that stays as it is, and the function as a whole need not be made. */
+/** Compiles `[i \in S |-> ... x[i] ...]` to a patch that skips the elements that stay `x[i]`. */
 function elementPatch(compiler: Compiler, variable: number, e: Expression, scope: Scope): (() => Patch | null) | null {
   if (e.kind === 'let') {
     const { scope: inner, fresh } = compiler.define(e.definitions, scope)
@@ -71,9 +74,9 @@ function elementPatch(compiler: Compiler, variable: number, e: Expression, scope
     part.argument.name === name &&
     isBare(part.function) &&
     variableBehind(compiler, part.function, inner) === variable
-  // A patch reads the function, which is not worth it where the rule does not.
+  // A patch reads `x`, which is wasteful if the body does not.
   if (!contains(e.body, isElement)) return null
-  /** What an element becomes; `null` where it stays. */
+  /** Compiles an element's new value. The result is null for an unchanged element. */
   const elementBy = (body: Expression): (() => TlaValue | null) => {
     if (body.kind === 'if') {
       const { run: test } = compiler.test(body.test, inner, 'now')
@@ -98,12 +101,12 @@ function elementPatch(compiler: Compiler, variable: number, e: Expression, scope
       if (value !== null) changes.set(part, value)
     }
     const [known = root.parts[0] as VariablePart] = changes.keys()
-    // In this state, it may be a function with another domain.
+    // The function may have a different domain in this state.
     return store.part(known) === null ? null : { changes }
   }
 }
 
-/** `x \cup {a}` and `x \ {a}`, of a set that is kept element by element. */
+/** Compiles `x \cup S` and `x \ S` to a patch. */
 function setPatch(compiler: Compiler, variable: number, e: Expression, scope: Scope): (() => SetPatch | null) | null {
   if (e.kind !== 'name' || e.path.length > 0 || !['\\cup', '\\'].includes(e.name)) return null
   const [left, right] = e.args as [Expression, Expression]
@@ -120,7 +123,7 @@ function setPatch(compiler: Compiler, variable: number, e: Expression, scope: Sc
   }
 }
 
-/** `![a] = [@ EXCEPT !.b = 1]` says `![a].b = 1`. */
+/** Flattens nested EXCEPTs: `![a] = [@ EXCEPT !.b = 1]` becomes `![a].b = 1`. */
 function inside(update: ExceptUpdate): ExceptUpdate[] {
   const { path, value } = update
   if (value.kind !== 'except' || value.function.kind !== 'name' || value.function.name !== '@') return [update]

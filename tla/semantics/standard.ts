@@ -1,4 +1,4 @@
-/** The operators that modules need not define: those of the language, of the standard modules and of much used community modules. */
+/** The built-in operators of TLA+, its standard modules and common community modules. */
 import {
   combinations,
   common,
@@ -165,12 +165,12 @@ const operators: Readonly<Record<string, (...args: never[]) => Operand>> = {
 
 type Test = () => boolean
 
-/** They ask for their second argument only where it matters. */
+/** Boolean operators take thunks, so that they can short-circuit. */
 const logical: Readonly<Record<string, (...tests: never[]) => boolean>> = {
   '~': (a: Test) => !a(),
   '=>': (a: Test, b: Test) => !a() || b(),
   '<=>': (a: Test, b: Test) => a() === b(),
-  // Where they are arguments: expressions have their own kinds for these.
+  // Used only when passed as operator arguments. Otherwise these have their own expression kinds.
   '/\\': (a: Test, b: Test) => a() && b(),
   '\\/': (a: Test, b: Test) => a() || b(),
 }
@@ -188,14 +188,14 @@ const higher: Readonly<Record<string, Native>> = {
   SortSeq: plain((s: Operand, before: Callable) => sorted(sequenceIn(s), before), [0, 2]),
 }
 
-/** `A \cdot B`, which actions know what to do with. */
+/** A placeholder for `A \cdot B`, which the action compiler recognizes. Evaluating it directly is an error. */
 export const composition: Native = plain((_a: Operand, _b: Operand): Operand => {
   throw new TlaProblem('\\cdot joins actions, and cannot be primed or be an argument; write the step that both make together')
 })
 
 type Refused = Readonly<Record<string, readonly [arity: number, advice: string]>>
 
-/** Operators that end the run where they are evaluated. */
+/** Creates stubs that throw a "not supported" error when evaluated. */
 export function refusing(operators: Refused): Readonly<Record<string, Native>> {
   return Object.fromEntries(
     Object.entries(operators).map(([name, [arity, advice]]) => {
@@ -207,7 +207,7 @@ export function refusing(operators: Refused): Readonly<Record<string, Native>> {
   )
 }
 
-/** What looks at the search or at files has no place in a state machine. */
+/** Unsupported operators that depend on the search, on files or on randomness. */
 const elsewhere: Refused = {
   TLCSet: [2, 'keep the value in a variable'],
   Trace: [0, '--out saves the trace of a violation'],
@@ -223,7 +223,7 @@ const elsewhere: Refused = {
   RandomElement: [1, 'use \\E, by which every element is tried'],
 }
 
-/** What TLCGet tells of TLC that is true here, too: that actions may be composed. */
+/** The supported TLCGet keys. This one reports that action composition is available. */
 const settings: ReadonlyMap<Operand, Operand> = new Map([['-Dtlc2.tool.impl.Tool.cdot', 'true']])
 
 const others: Readonly<Record<string, Native>> = {

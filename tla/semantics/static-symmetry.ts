@@ -1,6 +1,6 @@
 /**
- * Whether formulas treat model values alike, seen from how they are written. What a formula makes of a state then changes with the state when
- * such values are exchanged, and nobody has to look at what becomes of each state. A formula that names one of them does not, and CHOOSE may not.
+ * A conservative syntactic check that formulas are invariant under permutations of model values. If it passes, symmetry need not be
+ * verified state by state. It fails for formulas that name a permuted value or use CHOOSE or an order-dependent operator.
  */
 import type { Bound, Expression } from '../syntax/tree.ts'
 import type { Operand } from '../values/value.ts'
@@ -10,7 +10,7 @@ import type { Compiler } from './expressions.ts'
 import type { Binding, Formula, Scope } from './scope.ts'
 import { standard } from './standard.ts'
 
-/** Built-in operators that go through a set in the order of our own, or make text of values. */
+/** Built-in operators whose results may depend on the internal order or the names of values. */
 const orderly = [
   'SetToSeq',
   'SetToSortSeq',
@@ -27,10 +27,14 @@ const orderly = [
 ]
 const fair: ReadonlySet<Binding> = new Set([...standard].flatMap(([name, binding]) => (orderly.includes(name) ? [] : [binding])))
 
-/** @param isFixed whether a value stays the same when model values are exchanged */
+/**
+ * Returns true if the formulas are provably symmetric.
+ *
+ * @param isFixed returns true if every permutation maps the value to itself
+ */
 export function treatsAlike(compiler: Compiler, formulas: readonly Formula[], isFixed: (value: Operand) => boolean): boolean {
   const seen = new Set<Binding>()
-  /** Of what a name stands for, which may use that name itself. */
+  /** Checks a definition once, which also ends recursion. */
   const once = (binding: Binding, body: Expression, scope: Scope): boolean => {
     if (seen.has(binding)) return true
     seen.add(binding)
@@ -66,7 +70,7 @@ export function treatsAlike(compiler: Compiler, formulas: readonly Formula[], is
       const { level, from, run } = compiler.code(e, scope, 'now')
       return level === 0 && from === none && isFixed(run())
     } catch {
-      // It is temporal, or has no value: then its parts are looked at.
+      // The definition is temporal or fails to evaluate, so its body is checked instead.
       return false
     }
   }
@@ -116,5 +120,5 @@ export function treatsAlike(compiler: Compiler, formulas: readonly Formula[], is
   return formulas.every(({ body, scope }) => isAlike(body, scope))
 }
 
-/** What a bound name stands for: the sets that it is from are looked at where it is bound. */
+/** A placeholder for bound names. Their sets are checked at the binder. */
 const anything: Binding = { kind: 'local', slot: 0 }

@@ -1,4 +1,13 @@
-/** Where the variables of a specification are kept in the states of a model: a function element by element, so that a step reads and writes no more than it names. */
+/**
+ * Maps TLA+ variables to the slots of a model's state.
+ *
+ * A function with the same domain in all initial states gets one slot per element, so that a step reads and writes only the elements that
+ * it names. A set variable with a known range becomes a set slot. Numbers and booleans are stored as they are, and other values as their
+ * TLA+ text.
+ *
+ * If a split function later changes its domain, each of its slots holds the array `[text, '', ...]` instead, with one empty string per
+ * argument in the function's path. The array's length thus identifies the level that is stored whole.
+ */
 import type { Slot } from '../../checker/index.ts'
 import type { JoinedSlots } from '../../checker/language/model.ts'
 import { anyOf, cell, type KnownSet, type SetDraft, set, setAmong } from '../../checker/language/slots.ts'
@@ -16,9 +25,9 @@ type SetView = SetDraft<Stored>
 interface Place {
   readonly name: string
   readonly part: VariablePart
-  /** Whether the slot is a set of the model, which is asked for single elements. */
+  /** True if the variable is a set slot, which supports reading single elements. */
   readonly isSet: boolean
-  /** Whether its elements are expected to be among few. */
+  /** True if the set's expected range is small enough to enumerate. */
   readonly isAsked: boolean
 }
 
@@ -27,30 +36,31 @@ interface Leaf {
   readonly part: VariablePart
 }
 
-/** Something that states are asked; the same function for the same question. */
+/** One read of a state. Queries are interned, so equal queries are the same function. */
 type Question = (s: Cells) => unknown
 
-/** What was asked of a state, in order, with the answers. */
+/** The read set of an evaluation: its queries in order, and their results. */
 export interface StoreReads {
   readonly questions: Question[]
   readonly answers: unknown[]
 }
 
+/** The slot layout of a specification's variables, with the operations that read and write them. */
 export class Storage {
   readonly slots: Record<string, Slot<unknown, unknown>>
   readonly #places: readonly Place[]
-  /** What each slot holds. */
+  /** The variable part that each slot holds, by slot index. */
   readonly #leaves: readonly Leaf[]
-  /** Whether every combination of what slots may begin with is an initial state. */
+  /** True if every combination of the slots' initial values is an initial state. */
   readonly beginsInAll: boolean
-  /** The initial states, slot by slot. */
+  /** A trie of the initial states, with one level per slot. */
   readonly #starts: Starts
   readonly #questions = new Map<string, Question>()
-  /** By variable and element. */
+  /** Interned membership queries, by variable and element. */
   readonly #members: readonly Map<TlaValue, Question>[]
   readonly #sets = new Map<string, ListedSet>()
 
-  /** @param ranges of variables that are known to hold sets, what their elements are among */
+  /** @param ranges the expected range of elements of each set variable */
   constructor(names: readonly string[], initial: readonly (readonly TlaValue[])[], ranges: ReadonlyMap<number, Operand>) {
     this.#places = names.map((name, variable) =>
       placeOf(
@@ -94,8 +104,9 @@ export class Storage {
   }
 
   /**
-   * The slot for what one holds after model values have been exchanged.
-   * @throws UserError `bad-model` where there is none
+   * Returns the slot that `slot` maps to under a permutation of model values.
+   *
+   * @throws UserError `bad-model` if the layout has no such slot
    */
   slotAfter(slot: number, after: (value: TlaValue) => TlaValue, remedy: string): number {
     const { place, part } = this.#leaves[slot] as Leaf
@@ -105,14 +116,14 @@ export class Storage {
     throw badModel(`symmetry: ${place.name} begins with a value at ${part.path.map(textOf)}, but not at ${path.map(textOf)}; ${remedy}`)
   }
 
-  /** What a slot or a set has in place of something after model values have been exchanged. */
+  /** Applies a permutation of model values to a stored value. */
   exchanged(held: Stored, after: (value: TlaValue) => TlaValue): Stored {
     if (!Array.isArray(held)) return encoded(after(decoded(held)))
     const [whole, ...signs] = held as readonly string[]
     return [storedText(after(decoded(whole as string))), ...signs]
   }
 
-  /** The outermost functions that are kept element by element, and have another domain in one of these states. */
+  /** Returns the outermost split functions that are stored whole in any of `states`, with their value in each state. */
   joined(states: readonly Cells[]): readonly JoinedSlots[] {
     const within = (part: VariablePart): readonly JoinedSlots[] => {
       const { name, slots, parts } = part
@@ -130,12 +141,12 @@ export class Storage {
     return this.#places[variable] as Place
   }
 
-  /** What a slot holds. */
+  /** Returns the query for a slot's value. */
   read(slot: string): Question {
     return this.#questions.get(slot) ?? this.#asking(slot, (at) => at[slot])
   }
 
-  /** Whether a set has an element. */
+  /** Returns the query for membership in a set variable. */
   has(variable: number, element: TlaValue): Question {
     const members = this.#members[variable] as Map<TlaValue, Question>
     const known = members.get(element)
@@ -147,13 +158,13 @@ export class Storage {
     return made
   }
 
-  /** All elements of a set, as a key. */
+  /** Returns the query for all elements of a set variable. Its result is a key for `setOf`. */
   elementsOf({ name }: Place): Question {
     const what = `${name} *`
     return this.#questions.get(what) ?? this.#asking(what, (at) => keyOfSet([...(at[name] as SetView)]))
   }
 
-  /** Those that were not expected. */
+  /** Like `elementsOf`, for the elements outside the expected range. */
   othersOf({ name }: Place): Question {
     const what = `${name} others`
     return this.#questions.get(what) ?? this.#asking(what, (at) => keyOfSet((at[name] as KnownSet<Stored>).others))
@@ -164,7 +175,7 @@ export class Storage {
     return question
   }
 
-  /** The set with a key. */
+  /** Decodes a set from its key. */
   setOf(key: string): ListedSet {
     const known = this.#sets.get(key)
     if (known !== undefined) return known
@@ -173,7 +184,7 @@ export class Storage {
     return made
   }
 
-  /** Carries out what a machine has found for the next state. */
+  /** Writes the assignments of primed variables to a draft state. */
   write(s: Cells, next: TlaMachine['next']): void {
     for (let variable = 0; variable < next.length; variable++) {
       const change = next[variable]
@@ -210,7 +221,7 @@ export class Storage {
     else this.#put(s, this.partsOf(variable), withChanges(this.of(s).whole(variable), changes))
   }
 
-  /** A function with another domain is in each slot of the part, with a sign for each argument that leads to it. */
+  /** Writes a value to a part's slots. The file comment describes the encoding used when its domain has changed. */
   #put(s: Cells, { domain, parts, path, slots }: VariablePart, value: TlaValue): void {
     if (domain === null) s[slots[0] as string] = encoded(value)
     else if (value instanceof FunctionValue && value.domain === domain)
@@ -237,10 +248,10 @@ function decoded(stored: Stored): TlaValue {
   return typeof stored === 'string' ? storedValue(stored) : (stored as number | boolean)
 }
 
-/** A state of the model as expressions see it. What was asked once is not asked again. */
+/** A `VariableStore` over a model state. It caches each read and records it in `reads`. */
 export class StoredState implements VariableStore {
   readonly reads: StoreReads = { questions: [], answers: [] }
-  /** Answers to questions, and values of parts. */
+  /** Cached query results and part values. */
   readonly #known: Map<Question | VariablePart, unknown> = new Map()
   readonly #storage: Storage
   readonly #cells: Cells
@@ -315,7 +326,7 @@ export class StoredState implements VariableStore {
   }
 }
 
-/** Whether a state gives the same answers. Those that are lists are never the same. */
+/** Returns true if replaying a read set on `s` gives the same results. Array results never match. */
 export function answers(s: Cells, reads: StoreReads): boolean {
   return reads.answers.every((answer, i) => !Array.isArray(answer) && (reads.questions[i] as Question)(s) === answer)
 }
@@ -329,7 +340,7 @@ function isSamePath(one: readonly TlaValue[], other: readonly TlaValue[]): boole
 }
 
 interface Starts {
-  /** Empty where all slots are compared. */
+  /** The slot to compare next, or the empty string at a leaf. */
   readonly slot: string
   readonly values: Map<Stored, Starts>
 }
@@ -350,7 +361,7 @@ function startsOf(states: readonly (readonly Stored[])[], slots: readonly string
   return root
 }
 
-/** Equal for equal sets only. */
+/** Returns a canonical key for a set. */
 function keyOfSet(elements: readonly Stored[]): string {
   return elements
     .map((element) => JSON.stringify(element))
@@ -362,19 +373,19 @@ function isSetView(held: unknown): held is SetView {
   return typeof held === 'object' && held !== null && !Array.isArray(held)
 }
 
-/** Whether a part is kept by itself, going by what is in its first slot: no function around it is kept whole. */
+/** Returns true, given a part's first slot, if no enclosing function is stored whole. */
 function isWithin(stored: Stored, { path }: VariablePart): boolean {
   return !(Array.isArray(stored) && stored.length <= path.length)
 }
 
-/** Whether a function that began element by element is kept whole. */
+/** Returns true, given a part's first slot, if this split function is stored whole. */
 function isWhole(stored: Stored, { path }: VariablePart): stored is readonly string[] {
   return Array.isArray(stored) && stored.length === path.length + 1
 }
 
 function placeOf(name: string, initial: readonly TlaValue[], range: Operand | null): Place {
   const [first] = initial
-  // Sets of a model have one value to begin with.
+  // A set slot can have only one initial value.
   const isSet = range !== null && first instanceof ListedSet && initial.every((value) => value === first)
   const isAsked = isSet && sizeOf(range) <= knownMax
   return { name, part: isSet ? { name, path: [], domain: null, parts: [], slots: [name] } : partOf(name, initial), isSet, isAsked }

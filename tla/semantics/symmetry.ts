@@ -1,11 +1,11 @@
-/** SYMMETRY of a configuration: model values that can be exchanged, and what becomes of a state then. */
+/** Implements TLC's SYMMETRY: permutations of model values and their effect on states. */
 import type { Json, Renaming } from '../../checker/index.ts'
 import type { Symmetry } from '../../checker/language/symmetry.ts'
 import { groupBy, memoize } from '../../core/collections.ts'
 import { FunctionValue, functionOf, LazySet, ListedSet, ModelValue, type Operand, sequence, setOf, type TlaValue } from '../values/value.ts'
 import type { Storage, Stored } from './store.ts'
 
-/** The sets whose permutations a set consists of; `null` where it is no union of `Permutations(S)` for separate sets S of model values. */
+/** Returns the sets S if `set` is a union of `Permutations(S)` for disjoint sets of model values. Otherwise returns null. */
 export function permutedIn(set: Operand): readonly (readonly ModelValue[])[] | null {
   const all = set instanceof ListedSet ? set.elements : null
   if (!all?.every((one) => one instanceof FunctionValue && setOf(one.values) === one.domain)) return null
@@ -22,8 +22,10 @@ function factorial(n: number): number {
 }
 
 /**
- * @param numberOf the number that actions have for a value
- * @param isCertain whether the specification is symmetric in all parts, given what values exchanges leave as they are
+ * Builds the engine's description of a symmetry.
+ *
+ * @param numberOf returns the process number of a model value
+ * @param isCertain returns true if the specification is provably symmetric, given a test for values that all permutations fix
  */
 export function symmetryOf(
   sets: readonly (readonly ModelValue[])[],
@@ -62,7 +64,7 @@ export function symmetryOf(
   }
 }
 
-/** A value with others in place of those that it is made of. */
+/** Applies a function to the direct components of a set or function. */
 function withParts(value: TlaValue, after: (part: TlaValue) => TlaValue): TlaValue {
   if (value instanceof ListedSet) return setOf(value.elements.map(after))
   if (!(value instanceof FunctionValue)) return value

@@ -1,10 +1,12 @@
-/** Random specifications, whose expressions always have a value: of a few types, closed under all that is said of them. */
+/**
+ * Generates random well-typed specifications for differential tests. Every expression evaluates without error, within a small finite type.
+ */
 import type { Random } from '../../core/random.ts'
 import type { Promised } from './reference.ts'
 
 type Type = 'number' | 'truth' | 'set' | 'name' | 'function' | 'record' | 'nested' | 'mail'
 
-/** Their elements, as TLA+ writes them. */
+/** The set of values of each type, in TLA+ syntax. */
 const ranges: Readonly<Record<Type, string>> = {
   number: '0..2',
   truth: 'BOOLEAN',
@@ -139,7 +141,7 @@ export function randomSpecification(random: Random): RandomSpecification {
     return pick([...own[type], ...own[type], ...common, ...(callable.length > 0 ? [called, called] : [])])()
   }
 
-  /** One that gives each of the variables its next value, and reads those that have one. */
+  /** Generates an action that assigns every variable in `left` and may read those already assigned. */
   const action = (left: readonly Named[], known: readonly Named[], depth: number, isLast = false): string => {
     const of = (type: Type, more: readonly Named[] = []): string => expression(type, [...known, ...more], 2)
     const inner = (more: readonly Named[] = []): string => action(left, [...known, ...more], depth - 1)
@@ -194,7 +196,7 @@ export function randomSpecification(random: Random): RandomSpecification {
 
   const variables = ['x', 'y', 'z'].slice(0, chance(30) ? 3 : 2).map((name): Named => ({ name, type: pick(types) }))
   if (variables.filter(({ type }) => type === 'nested').length > 1) variables.splice(1, 2, { name: 'y', type: 'number' })
-  // Operators read variables, which have no value yet.
+  // Generate Init before the operators, which read variables that Init has not assigned yet.
   const init = variables.map(({ name, type }) => `${name} = ${expression(type, [], 2)}`).join(' /\\ ')
   const lines = ['Becomes(new, value) == new = value', 'Apply(Op(_), value) == Op(value)']
   for (const name of ['F', 'G', 'H']) {
@@ -207,7 +209,7 @@ export function randomSpecification(random: Random): RandomSpecification {
   const one: Named = { name: 'n', type: 'number' }
   const primed = variables.map(({ name, type }): Named => ({ name: `${name}'`, type }))
   const next = ['A', 'B', '(\\E n \\in {0, 1} : C(n))', '<<B>>_vars', '(A \\cdot B)'].filter((_, i) => chance(i < 3 ? 70 : 10))
-  /** Formulas with the steps that they are about. */
+  /** Fairness formulas, each with the actions that it covers. */
   const fair = (
     [
       ['WF_vars(Next)', ['Next']],

@@ -1,6 +1,6 @@
 /**
- * What a specification means, slowly: an expression is evaluated again wherever it stands, with what its names stand for there, and steps are
- * found by trying each state after each.
+ * A naive reference interpreter for differential tests. It evaluates by substitution without caching, and finds steps by testing every pair
+ * of states.
  */
 
 import { applied } from '../semantics/machine.ts'
@@ -33,7 +33,7 @@ class Names {
 /** A state is a record of its variables. */
 type State = FunctionValue
 
-/** Weak or strong fairness of the steps that a definition describes. */
+/** A weak or strong fairness condition on the action named by `steps`. */
 export interface Promised {
   readonly isStrong: boolean
   readonly steps: string
@@ -53,7 +53,7 @@ export class Reference {
     return isTrue(this.#of(name, now, next))
   }
 
-  /** The states by the number of steps that they take, with those that steps lead to. */
+  /** Returns the reachable states by BFS level, and records their successors. */
   levels(): readonly (readonly State[])[] {
     const levels: State[][] = []
     let level = this.states.filter((state) => this.holds('Init', state))
@@ -74,12 +74,12 @@ export class Reference {
     return [...this.#next].every(([state, all]) => all.every((next) => next === state || this.holds(name, state, next)))
   }
 
-  /** Whether an execution can go on forever among some states, with one of `some` again and again, and keep all promises. */
+  /** Returns true if a fair behaviour can stay within `among` forever while visiting a state that satisfies `some` infinitely often. */
   canStay(among: readonly State[], some: (state: State) => boolean, promises: readonly Promised[]): boolean {
     const reached = new Map(among.map((state) => [state, this.#reachedFrom(state, new Set(among))]))
     return among.some((state) => {
       const loop = [...(reached.get(state) as ReadonlySet<State>)].filter((other) => reached.get(other)?.has(state))
-      // Each loop is looked at once.
+      // Check each strongly connected component once, from its first state.
       if (loop.some((other) => among.indexOf(other) < among.indexOf(state)) || !loop.some(some)) return false
       const isTaken = ({ steps }: Promised): boolean =>
         loop.some((from) => (this.#next.get(from) ?? []).some((to) => loop.includes(to) && this.holds(steps, from, to)))
@@ -94,7 +94,7 @@ export class Reference {
     })
   }
 
-  /** Whether every execution that keeps its promises comes from each state of `from` to one of `to`. */
+  /** Returns true if `from ~> to` holds in every fair behaviour. */
   leads(all: readonly State[], from: (state: State) => boolean, to: (state: State) => boolean, promises: readonly Promised[]): boolean {
     const without = new Set(all.filter((state) => !to(state)))
     return ![...without].some((state) => from(state) && this.canStay([...this.#reachedFrom(state, without)], () => true, promises))
@@ -226,7 +226,7 @@ export class Reference {
   }
 }
 
-/** What stands for an expression means there what it means here. */
+/** Binds an operator argument by name, capturing the caller's scope. */
 function argumentOf(e: Expression, names: Names): Meaning {
   if (e.kind === 'lambda') return { parameters: e.parameters, body: e.body, names }
   const meaning = e.kind === 'name' && e.args.length === 0 ? names.get(e.name) : undefined

@@ -4,8 +4,10 @@ import { parseConfiguration } from '../syntax/configuration.ts'
 import { parseModule } from '../syntax/parser.ts'
 
 /**
- * A model of a module with this body, which extends what it may need. Further modules are given by their names.
- * @param extended by module, those of them that it extends, too; its own name is `Test`
+ * Builds a model from the body of a module named `Test`, which extends the common standard modules.
+ *
+ * @param others the bodies of further modules, by name
+ * @param extended additional modules that each module extends
  */
 export function specification(
   body: string,

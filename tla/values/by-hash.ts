@@ -1,12 +1,12 @@
 /**
- * Values by their hashes, which several may share. A `Map` looks at its newest entries first, so that each use of a constant would fetch some of the
- * millions of values that were made after it.
+ * An open-addressing multimap from hashes to values, used for interning. A `Map` probes its newest entries first, so each lookup of an
+ * early constant would touch some of the millions of values created after it.
  */
 export class ByHash<T> {
   readonly #values: T[] = []
-  /** Pairs of a hash and the number of a value plus 1; 0 where there is none. At most half of them are in use. */
+  /** Pairs of a hash and a 1-based index into `#values` (0 if empty). The load factor is at most one half. */
   #index: Int32Array = new Int32Array(2 ** 10)
-  /** Where the last one was found. */
+  /** The position of the last match. */
   #at = 0
 
   first(hash: number): T | null {
@@ -14,7 +14,7 @@ export class ByHash<T> {
     return this.next(hash)
   }
 
-  /** Another one with the hash that `first` was asked for last. Nothing may have been added since. */
+  /** Returns the next value with the hash last passed to `first`, or null. Do not call `add` in between. */
   next(hash: number): T | null {
     const index = this.#index
     const mask = index.length - 2

@@ -1,4 +1,4 @@
-/** Values in the Informal Trace Format of Apalache and Quint (ADR 015 of Apalache). */
+/** Converts values to the Informal Trace Format of Apalache and Quint (Apalache ADR 015). */
 import { FunctionValue, ListedSet, ModelValue, type TlaValue } from './value.ts'
 
 export function itfOf(value: TlaValue): unknown {

@@ -1,4 +1,4 @@
-/** What the operators of TLA+ do with values. */
+/** The operations on TLA+ values: sets, functions and sequences. */
 import {
   compare,
   FunctionValue,
@@ -16,7 +16,7 @@ import {
   textOf,
 } from './value.ts'
 
-/** Of a lazy set the elements, listed. */
+/** Enumerates a lazy set. Other values are returned as they are. */
 export function listed(value: Operand): TlaValue {
   return value instanceof LazySet ? value.listed : value
 }
@@ -37,7 +37,7 @@ export function integer(value: Operand): number {
   throw new TlaProblem(`expected a number, found ${textOf(value)}`)
 }
 
-/** Numbers beyond this are not exact. */
+/** Returns `result`, or throws if it is not a safe integer. */
 export function exact(result: number): number {
   if (Number.isSafeInteger(result)) return result
   throw new TlaProblem(`the result, about ${result}, is no whole number between -2^53 and 2^53`)
@@ -63,7 +63,7 @@ export function nonEmpty(s: Operand, what: string): readonly TlaValue[] {
   return values
 }
 
-/** `SubSeq(s, first, last)`, also of a string. */
+/** `SubSeq(s, first, last)` for a sequence or string. */
 export function subSequence(s: Operand, first: number, last: number): TlaValue {
   const values = typeof s === 'string' ? s : sequenceIn(s)
   if (first <= last && (first < 1 || last > values.length))
@@ -72,7 +72,7 @@ export function subSequence(s: Operand, first: number, last: number): TlaValue {
   return typeof part === 'string' ? part : sequence(part)
 }
 
-/** `a \o b`, which joins strings, too. */
+/** `a \o b` for sequences or strings. */
 export function joinedSequences(a: Operand, b: Operand): TlaValue {
   return typeof a === 'string' && typeof b === 'string' ? a + b : sequence([...sequenceIn(a), ...sequenceIn(b)])
 }
@@ -110,7 +110,7 @@ export function sizeOf(set: Operand): number {
   return set instanceof LazySet ? set.count() : elementsOf(set).length
 }
 
-/** Sets that are asked for again and again: their elements are listed once. */
+/** Caches of frequently built sets, so that each is enumerated only once. */
 const intervals = new Map<string, Operand>()
 const subsetsOf = new WeakMap<object, LazySet>()
 const functionsBetween = new WeakMap<object, WeakMap<object, LazySet>>()
@@ -160,7 +160,7 @@ export function isInfinite(set: Operand): boolean {
   return set instanceof LazySet && set.list === null
 }
 
-/** `IsFiniteSet(set)`. What is not listed may be finite all the same: `{} \X Nat`. */
+/** `IsFiniteSet(set)`. A set that cannot be enumerated may still be finite, such as `{} \X Nat`. */
 export function isFinite(set: Operand): boolean {
   const size = sizeOf(set)
   if (Number.isNaN(size)) throw new TlaProblem(`whether ${textOf(set)} is finite cannot be told from its definition`)
@@ -222,7 +222,7 @@ export function sequencesOver(set: Operand): LazySet {
   )
 }
 
-/** The sequences of at most so many elements. */
+/** Returns the set of sequences over `set` with at most `length` elements. */
 export function shortSequencesOver(set: Operand, length: number): LazySet {
   const all = sequencesOver(set)
   const lengths = Array.from({ length: length + 1 }, (_, n) => n)
@@ -247,7 +247,7 @@ export function united(a: Operand, b: Operand): Operand {
   )
 }
 
-/** Puts the elements of the smaller set where they belong in the order of the larger one. */
+/** Returns the union of two enumerated sets. A single new element is inserted by binary search. */
 function joined(large: ListedSet, small: ListedSet): ListedSet {
   const more = small.elements.filter((element) => !large.has(element))
   if (more.length === 0) return large
@@ -279,7 +279,7 @@ export function without(a: Operand, b: Operand): Operand {
   return setInOrder(elementsOf(a).filter((element) => !isIn(element, b)))
 }
 
-/** `f @@ g`: f, and g where f is not defined. */
+/** `f @@ g`: the union of two functions, in which `f` takes precedence. */
 export function merged(a: Operand, b: Operand): TlaValue {
   const [f, g] = [functionIn(a), functionIn(b)]
   const entries = (h: FunctionValue): (readonly [TlaValue, TlaValue])[] =>
@@ -287,7 +287,7 @@ export function merged(a: Operand, b: Operand): TlaValue {
   return functionOf([...entries(f), ...entries(g).filter(([argument]) => f.placeOf(argument) < 0)])
 }
 
-/** `[f EXCEPT ![path] = change(old)]`; outside the domain nothing changes. */
+/** `[f EXCEPT ![path] = change(@)]`. A path outside the domain leaves `f` unchanged. */
 export function changed(value: Operand, path: readonly TlaValue[], change: (old: TlaValue) => TlaValue, from = 0): TlaValue {
   const argument = path[from]
   if (argument === undefined) return change(listed(value))

@@ -1,4 +1,4 @@
-/** Values as the texts that stand for them in the states of a model. */
+/** Converts between values and the TLA+ text that represents them in model states. */
 import { invariant } from '../../core/invariant.ts'
 import { FunctionValue, functionOf, ListedSet, modelValue, sequence, setOf, type TlaValue, textOf } from './value.ts'
 
@@ -17,7 +17,7 @@ export function storedText(value: TlaValue): string {
 export function storedValue(text: string): TlaValue {
   const known = byText.get(text)
   if (known !== undefined) return known
-  // Another process has stored it, in a search that is gone on with.
+  // The value was stored by another process, as happens in a resumed search.
   const value = valueIn(text)
   byText.set(text, value)
   return value
@@ -25,7 +25,7 @@ export function storedValue(text: string): TlaValue {
 
 const token = /"(?:[^"\\]|\\.)*"|<<|>>|\|->|:>|@@|[[\]{}(),]|[^\s[\]{}(),>]+/g
 
-/** The inverse of `textOf`. */
+/** Parses the output of `textOf`. */
 export function valueIn(text: string): TlaValue {
   const tokens = text.match(token) ?? []
   let at = 0

@@ -1,4 +1,4 @@
-/** Values as TLC writes them to JSON, where sets are lists, and model values are strings. */
+/** Converts values to TLC's JSON format, in which sets are arrays and model values are strings. */
 import type { Json } from '../../checker/index.ts'
 import { FunctionValue, ListedSet, ModelValue, type TlaValue, textOf } from './value.ts'
 

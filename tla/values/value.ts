@@ -1,14 +1,14 @@
-/** TLA+ values. Equal ones are the same object, so that comparing them costs nothing however large they are. */
+/** TLA+ values. They are interned (hash-consed), so equality is `===` regardless of size. */
 import { ByHash } from './by-hash.ts'
 
-/** A problem in the evaluation of an expression, which who evaluates it completes with the place. */
+/** An evaluation error without a source location. The compiled expression that catches it adds one. */
 export class TlaProblem extends Error {}
-/** The same, of an `Assert` that is false. */
+/** An `Assert` failed. */
 export class AssertProblem extends TlaProblem {}
-/** And of a variable that is still to get its next value. */
+/** A variable was read before it was assigned. */
 export class NoValueYet extends TlaProblem {}
 
-/** A value that equals itself only: `r1` in a configuration. */
+/** A TLC model value, such as `r1` in a configuration. It equals only itself. */
 export class ModelValue {
   readonly name: string
   readonly id: number
@@ -18,12 +18,12 @@ export class ModelValue {
   }
 }
 
-/** A set whose elements are listed, in order and each once. */
+/** An enumerated set. Its elements are sorted and distinct. */
 export class ListedSet {
   readonly elements: readonly TlaValue[]
   readonly id: number
   text: string | null = null
-  /** Whether `stored.ts` knows its text. */
+  /** True once `storedText` has registered this value. */
   isStored = false
   #members: ReadonlySet<TlaValue> | null = null
   constructor(elements: readonly TlaValue[], id: number) {
@@ -37,15 +37,15 @@ export class ListedSet {
   }
 }
 
-/** A function; a sequence or tuple has the domain 1..n, and a record one of strings. */
+/** A function. Sequences and tuples have the domain 1..n, and records have a domain of strings. */
 export class FunctionValue {
   readonly domain: ListedSet
-  /** By the place of the argument in the domain. */
+  /** The values, in domain order. */
   readonly values: readonly TlaValue[]
   readonly isSequence: boolean
   readonly id: number
   text: string | null = null
-  /** Whether `stored.ts` knows its text. */
+  /** True once `storedText` has registered this value. */
   isStored = false
   constructor(domain: ListedSet, values: readonly TlaValue[], isSequence: boolean, id: number) {
     this.domain = domain
@@ -53,19 +53,19 @@ export class FunctionValue {
     this.isSequence = isSequence
     this.id = id
   }
-  /** Where the value for an argument stands; -1 outside the domain. */
+  /** Returns the index of an argument in the domain, or -1. */
   placeOf(argument: TlaValue): number {
     if (this.isSequence) return typeof argument === 'number' && argument >= 1 && argument <= this.values.length ? argument - 1 : -1
     return placeIn(this.domain, argument)
   }
 }
 
-/** A set that is asked for its elements only if it must be, such as `SUBSET S` or `Nat`. */
+/** A set such as `SUBSET S` or `Nat` that tests membership by rule and is enumerated only on demand. */
 export class LazySet {
-  /** As it is written. */
+  /** The set in TLA+ syntax, for messages. */
   readonly about: string
   readonly has: (value: TlaValue) => boolean
-  /** `null`: there is no end of them. */
+  /** Enumerates the elements. Null if the set is treated as infinite. */
   readonly list: (() => readonly TlaValue[]) | null
   readonly count: () => number
   #listed: ListedSet | null = null
@@ -88,7 +88,7 @@ export class LazySet {
 const listedMax = 10_000_000
 
 export type TlaValue = number | string | boolean | ModelValue | ListedSet | FunctionValue
-/** What an expression can be, besides. */
+/** The result of an expression: an interned value or a lazy set. */
 export type Operand = TlaValue | LazySet
 
 const strings = new Map<string, number>()
@@ -108,18 +108,18 @@ export function modelValue(name: string): ModelValue {
 }
 
 export function setOf(elements: readonly TlaValue[]): ListedSet {
-  // Many are listed in order anyway.
+  // The input is often sorted already.
   if (elements.every((element, i) => i === 0 || compare(elements[i - 1] as TlaValue, element) < 0)) return setInOrder(elements)
   const sorted = [...elements].sort(compare)
   return setInOrder(sorted.filter((element, i) => i === 0 || element !== sorted[i - 1]))
 }
 
-/** Of elements in order, each once. */
+/** Interns a set whose elements are already sorted and distinct. */
 export function setInOrder(elements: readonly TlaValue[]): ListedSet {
   const hash = hashOf(elements, 1)
   for (let known = composites.first(hash); known !== null; known = composites.next(hash))
     if (known instanceof ListedSet && areSame(known.elements, elements)) return known
-  // A copy has no room for more, which lists that have grown do.
+  // Copying drops the spare capacity of an array that was grown.
   return composites.add(hash, new ListedSet(elements.slice(), nextId++))
 }
 
@@ -140,7 +140,7 @@ function functionWith(domain: ListedSet, values: readonly TlaValue[], isSequence
   return composites.add(hash, new FunctionValue(domain, values.slice(), isSequence, nextId++))
 }
 
-/** 1..n */
+/** Returns the set 1..count. */
 function firstNumbers(count: number): ListedSet {
   domains[count] ??= setInOrder(Array.from({ length: count }, (_, i) => i + 1))
   return domains[count]
@@ -161,7 +161,7 @@ function hashOf(values: readonly TlaValue[], start: number): number {
   return hash
 }
 
-/** Different for most different values. */
+/** Returns a value's contribution to a hash. Collisions are possible. */
 function numberOf(value: TlaValue): number {
   if (typeof value === 'number') return value
   if (typeof value === 'object') return ~value.id
@@ -179,7 +179,7 @@ export function functionOf(entries: readonly (readonly [argument: TlaValue, valu
 export function placeIn(domain: ListedSet, argument: TlaValue): number {
   const { elements } = domain
   if (elements.length < 9) {
-    // Not `indexOf`, whose call costs more than looking at a few elements.
+    // For short arrays, a loop is faster than calling `indexOf`.
     for (let at = 0; at < elements.length; at++) if (elements[at] === argument) return at
     return -1
   }
@@ -191,7 +191,7 @@ export function placeIn(domain: ListedSet, argument: TlaValue): number {
   return known.get(argument) ?? -1
 }
 
-/** Equal for equal lists only. */
+/** Returns a string that uniquely identifies a list of values. */
 export function keyOf(values: readonly TlaValue[]): string {
   let key = ''
   for (const value of values) {
@@ -219,15 +219,17 @@ function rank(value: TlaValue): number {
 }
 
 /**
- * An order that depends on nothing but the values, so that CHOOSE picks the same element in every run.
- * @param areParts of others, which can be told apart by further parts: `[type |-> "put", arg |-> 5]` and `[type |-> "get", arg |-> "key"]`
+ * A total order that is independent of creation order, so that CHOOSE is deterministic across runs.
+ *
+ * @param areParts allows values of different kinds, as components of composites such as `[type |-> "put", arg |-> 5]` and `[type |-> "get",
+ * arg |-> "key"]`
  */
 export function compare(a: TlaValue, b: TlaValue, areParts = false): number {
   if (a === b) return 0
   const left = rank(a)
   const right = rank(b)
   if (left !== right) {
-    // Model values are unlike everything; other values of different kinds are not to be compared.
+    // Only a model value may be compared with a value of another kind.
     if (!areParts && left !== 3 && right !== 3)
       throw new TlaProblem(`${textOf(a)} and ${textOf(b)} are of different kinds and cannot be compared`)
     return left - right
@@ -250,7 +252,7 @@ function compareLists(a: readonly TlaValue[], b: readonly TlaValue[]): number {
   return 0
 }
 
-/** As TLA+ writes it. */
+/** Formats a value in TLA+ syntax. */
 export function textOf(value: Operand): string {
   if (typeof value === 'string') return JSON.stringify(value)
   if (typeof value === 'boolean') return value ? 'TRUE' : 'FALSE'

@@ -1,4 +1,4 @@
-/** Asks a running explorer, as its page does. */
+/** A test client for the explorer's JSON API. */
 import type { Questions, RefusedQuestion } from '../api.ts'
 import type { RunningExplorer } from '../server.ts'
 

@@ -1,4 +1,4 @@
-/** Uses the page of a running explorer in a real browser. */
+/** Drives the explorer's page in a real browser. */
 import type { Browser, BrowserContext, Locator, Page } from 'playwright-core'
 import { expect } from 'vitest'
 import { type Model, type ProgramOptions, program } from '../../../checker/index.ts'
@@ -14,7 +14,7 @@ export interface ExploringOptions extends ProgramOptions, Pick<ExplorerOptions, 
   readonly hash?: string
 }
 
-/** Opens the page of a model; it must complain about nothing, and ask nobody but its own server. */
+/** Starts an explorer and passes its page to `use`. Fails if the page logs an error or warning, or contacts another origin. */
 export async function exploringIn(
   browser: Browser,
   model: Model,
@@ -47,7 +47,7 @@ export async function exploringIn(
   }
 }
 
-/** Waits until the page is there, and knows what can happen next. */
+/** Waits until the page shows "step `step` of `last`" and has loaded the next steps. */
 export async function at(page: Page, step: number, last: number): Promise<void> {
   await page.getByText(`step ${step} of ${last}`, { exact: true }).waitFor()
   await nextSteps(page).waitFor()
@@ -57,7 +57,7 @@ function nextSteps(page: Page): Locator {
   return page.locator('.choices[aria-busy=false]')
 }
 
-/** The first of the next steps that somebody can take, or that which is called so. */
+/** Locates the button of the first enabled step of process `who` that matches `step`. */
 export function by(page: Page, who: string, step: RegExp = /./): Locator {
   return nextSteps(page)
     .getByRole('region', { name: `by ${who}`, exact: true })
@@ -69,7 +69,7 @@ export function said(page: Page, text: RegExp): Promise<void> {
   return page.getByRole('status').getByText(text).waitFor()
 }
 
-/** Of the state that is looked at. */
+/** Returns the selected state's digest from the page's URL. */
 export async function digest(page: Page): Promise<string> {
   await page.waitForURL(/state=/)
   return new URLSearchParams(new URL(page.url()).hash.slice(1)).get('state') ?? ''

@@ -1,8 +1,8 @@
-/** Keys that work wherever the focus is, but where it has a use for them itself. */
+/** Page-wide keyboard shortcuts. They are ignored while a form control or tab has the focus. */
 import { useLayoutEffect } from 'preact/hooks'
 
 export function useKeys(keys: Readonly<Record<string, () => unknown>>): void {
-  // Before anything is painted: the next key may come sooner, and must not act on what was there before this one.
+  // Use a layout effect, so that a key pressed before the next paint does not run a stale handler.
   useLayoutEffect(() => {
     const press = (event: KeyboardEvent): void => {
       const act = keys[event.key]

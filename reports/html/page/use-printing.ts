@@ -1,10 +1,10 @@
-/** Whether the page is being printed: what is not in sight is drawn only then. */
+/** Detects printing, when off-screen content must be rendered too. */
 import { useLayoutEffect, useState } from 'preact/hooks'
 
 export function usePrinting(): boolean {
   const [isPrinting, setPrinting] = useState(() => matchMedia('print').matches)
   useLayoutEffect(() => {
-    // Browsers tell by one or the other, and draw the paper when both have been heard.
+    // Browsers signal printing through the media query or the print events, so listen to both.
     const print = matchMedia('print')
     const follow = (): void => setPrinting(print.matches)
     const begin = (): void => setPrinting(true)

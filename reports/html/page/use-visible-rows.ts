@@ -1,14 +1,14 @@
-/** Which rows of a long list can be seen: others need not be drawn. */
+/** Virtual scrolling: tracks which rows of a long list need to be rendered. */
 import type { RefObject } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 
 export interface VisibleRows {
   readonly from: number
-  /** The last one. */
+  /** Inclusive. */
   readonly to: number
 }
 
-/** Lists of fewer rows are drawn as a whole; they print, and can be searched. */
+/** Lists up to this length are rendered in full, so that printing and text search work. */
 const wholeMax = 400
 const margin = 40
 

@@ -1,6 +1,6 @@
 /**
- * Builds the page of reports: one script and one style sheet, which reports/html/report.ts puts into the file. `npm run dev:page` serves
- * it with hot reload instead, on the data of a report that REPORT names.
+ * Builds the page into one script and one style sheet, which reports/html/report.ts inlines. `npm run dev:page` serves it with hot reload,
+ * using the data of the report named by $REPORT.
  */
 import { readFileSync } from 'node:fs'
 import { defineConfig } from 'vite'

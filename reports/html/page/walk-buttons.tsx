@@ -1,19 +1,19 @@
-/** Buttons and keys that go through a row of things: to the first, back, on, to the last. */
+/** First, previous, next and last buttons, and their keyboard shortcuts. */
 import type { ComponentChildren, JSX } from 'preact'
 
 export interface Walk {
-  /** Where one is, from 0. */
+  /** The current 0-based position. */
   readonly at: number
   readonly last: number
   readonly goTo: (at: number) => void
 }
 
 interface Properties extends Walk {
-  /** Of the buttons, in their order. */
+  /** The accessible labels of the four buttons. */
   readonly names: readonly [first: string, back: string, on: string, last: string]
-  /** Of the keys that do the same as the buttons in the middle. */
+  /** Tooltips that name the shortcuts for previous and next. */
   readonly keys: readonly [back: string, on: string]
-  /** What stands between them. */
+  /** Rendered between the previous and next buttons. */
   readonly children?: ComponentChildren
 }
 
@@ -34,7 +34,7 @@ export function WalkButtons({ at, last, goTo, names, keys, children }: Propertie
   )
 }
 
-/** Of steps one below the other. */
+/** Returns the keyboard shortcuts for moving through the steps of a trace. */
 export function stepKeys({ at, last, goTo }: Walk): Readonly<Record<string, () => void>> {
   const to = (next: number): void => {
     if (next >= 0 && next <= last && next !== at) goTo(next)

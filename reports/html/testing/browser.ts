@@ -1,4 +1,4 @@
-/** A real browser, without a network, that tells what a page asked for and complained about. */
+/** Test helpers that open pages in an offline Chromium and record their requests and errors. */
 import { existsSync, readFileSync } from 'node:fs'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -11,35 +11,32 @@ import { keepScreenshot } from './screenshots.ts'
 
 const programs = ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome']
 
-/** The browser that is installed; null: none. CHROMIUM names another one. */
+/** The path of the browser, or null if none is installed. $CHROMIUM takes precedence. */
 export const browserProgram: string | null = [process.env['CHROMIUM'] ?? '', ...programs].find((path) => existsSync(path)) ?? null
 export const browserRemedy = "install Debian's package chromium"
 
 export interface OpenPage {
   readonly page: Page
-  /** What the page asked the network for. */
+  /** The URLs of attempted network requests. */
   readonly requests: readonly string[]
-  /** What it complained about, and errors that nobody caught. */
+  /** Console errors, warnings and uncaught exceptions. */
   readonly errors: readonly string[]
   readonly close: () => Promise<void>
 }
 
-/** @throws if there is no browser; tests skip before, and say `browserRemedy` */
+/** @throws if no browser is installed; tests should skip with `browserRemedy` instead */
 export function startBrowser(): Promise<Browser> {
   if (browserProgram === null) throw new Error(browserRemedy)
-  // Chromium's own sandbox does not run as root; what is opened here are our own files.
+  // Chromium's sandbox does not run as root, and only our own pages are opened.
   return chromium.launch({ executablePath: browserProgram, args: ['--no-sandbox', '--disable-gpu'] })
 }
 
-/**
- * Opens a page from a file, where nothing outside can be reached. Its last look is kept (see `keepScreenshot`), and it is closed with
- * the test at the latest.
- */
+/** Opens HTML from a temporary file, offline. The page is closed when the test ends, after an optional screenshot. */
 export function openHtml(browser: Browser, html: string, hash = ''): Promise<OpenPage> {
   return openFile(browser, 'report.html', html, hash)
 }
 
-/** The same for a picture on its own. */
+/** Like `openHtml`, for a standalone SVG. */
 export function openSvg(browser: Browser, svg: string): Promise<OpenPage> {
   return openFile(browser, 'picture.svg', svg, '')
 }
@@ -72,17 +69,17 @@ async function openFile(browser: Browser, name: string, content: string, hash: s
   return { page, requests, errors, close }
 }
 
-/** What a button of the page saves. */
+/** Clicks a button and returns the file that it downloads. */
 export async function savedBy(page: Page, button: Locator): Promise<Buffer> {
   const [download] = await Promise.all([page.waitForEvent('download'), button.click()])
   return readFileSync(await download.path())
 }
 
-/** What axe finds that is serious or critical: `rule: the elements`. */
+/** Returns axe's serious and critical accessibility violations, as `rule: elements`. */
 export async function seriousFaults(page: Page): Promise<string[]> {
-  // Evaluated by the debugger, which the page's own policy does not concern.
+  // Evaluating through the debugger bypasses the page's content security policy.
   await page.evaluate(axe.source)
-  // What is in order need not be listed, which would take longer than to find what is not.
+  // Collect only violations. Listing the passes would take longer than the check.
   const { violations } = await page.evaluate(() => (globalThis as unknown as { axe: typeof axe }).axe.run({ resultTypes: ['violations'] }))
   return violations
     .filter(({ impact }) => impact === 'serious' || impact === 'critical')
@@ -91,7 +88,7 @@ export async function seriousFaults(page: Page): Promise<string[]> {
     )
 }
 
-/** Has the browser refuse changes of the URL, as Safari does after too many. Returns what allows them again. */
+/** Makes the History API throw, as Safari does after too many calls. Returns a function that restores it. */
 export async function refuseHistory(page: Page): Promise<() => Promise<unknown>> {
   await page.evaluate("void (history.pushState = history.replaceState = () => { throw new DOMException('too often', 'SecurityError') })")
   return () => page.evaluate('delete history.pushState; delete history.replaceState')

@@ -1,4 +1,3 @@
-/** What tests of pages saw last, for a person to look at afterwards. */
 import { mkdirSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import type { Page } from 'playwright-core'
@@ -6,7 +5,7 @@ import { expect } from 'vitest'
 
 const taken = new Map<string, number>()
 
-/** A picture of what can be seen of a page, named after the test, into the folder that SCREENSHOTS names; none without it. */
+/** Saves a screenshot named after the current test to $SCREENSHOTS. Does nothing if that is unset. */
 export async function keepScreenshot(page: Page): Promise<void> {
   const folder = process.env['SCREENSHOTS']
   if (folder === undefined || folder === '') return

@@ -1,10 +1,10 @@
-/** Reports of any size, made up, with text of one's choice everywhere. */
+/** Generates synthetic reports of any size, with the given text in every field. */
 import type { FindingsView, HistoryView, ReportDocument, TraceView, TransactionsView } from '../document.ts'
 
-/** Text that would do something, were it taken for markup, and that is hard to set. */
+/** Text that tests escaping and layout: markup, a bidirectional override, an emoji and control characters. */
 export const hostile = '</script><img src=x onerror=alert(1)> \u202egnirts 👩‍💻 "quotes" \u2028 \u0001 &amp;'
 
-/** A trace of so many steps, with a message every third and hostile text everywhere. */
+/** Returns a trace report with one message every three steps. */
 export function syntheticTrace(steps: number, text = 'work'): ReportDocument {
   const view: TraceView = {
     kind: 'trace',
@@ -49,7 +49,7 @@ export function syntheticTrace(steps: number, text = 'work'): ReportDocument {
   return { header: { title: text, tone: 'bad', sentence: text, facts: [{ name: text, value: text }], command: text }, views: [view] }
 }
 
-/** So many operations of ten processes, in an order; a few crash, and the last fails. */
+/** Returns a history report with ten processes. A few operations never return, and the last one fails. */
 export function syntheticHistory(count: number, text = 'write 1', name: string | null = null): ReportDocument {
   const operations = Array.from({ length: count }, (_, id) => ({
     id,
@@ -88,7 +88,7 @@ export function syntheticHistory(count: number, text = 'write 1', name: string |
   return { header: { title: text, tone: 'bad', sentence: text, facts: [{ name: text, value: text }], command: text }, views: [view] }
 }
 
-/** So many transactions of twenty sessions; the first seven contradict each other. */
+/** Returns a transactions report with twenty sessions. The first seven transactions form a cycle. */
 export function syntheticTransactions(count: number, text: string): ReportDocument {
   const cycle = 7
   const view: TransactionsView = {

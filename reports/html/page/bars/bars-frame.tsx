@@ -1,4 +1,4 @@
-/** Bars with all that belongs to them: buttons above, what is chosen beside them, and the picture to save. */
+/** The frame of a timeline of bars: its controls, details panel and image export. */
 import type { ComponentChildren, JSX } from 'preact'
 import { SavePicture } from '../picture/save-picture.tsx'
 import { usePrinting } from '../use-printing.ts'
@@ -10,7 +10,7 @@ import { barDrawings, PrintedBars } from './whole-bars.tsx'
 import { type Zoom, ZoomButtons } from './zoom.tsx'
 
 interface Properties {
-  /** What one bar is; more have an s. */
+  /** The singular noun for a bar. */
   readonly what: 'operation' | 'transaction'
   readonly items: readonly BarItem[]
   readonly evidence: BarEvidence
@@ -19,15 +19,15 @@ interface Properties {
   readonly zoom: Zoom
   readonly choice: BarChoice
   readonly onChoose: (id: number) => void
-  /** Of the picture, for whoever does not see it. */
+  /** The accessible label of the picture. */
   readonly label: string
-  /** Of the file of a picture, and what stands above it there. */
+  /** The file name and title of an exported image. */
   readonly saved: { readonly name: string; readonly title: string }
   readonly buttons?: ComponentChildren
   readonly legend?: ComponentChildren
-  /** Other pictures, which come first. */
+  /** Pictures to render above the timeline. */
   readonly above?: ComponentChildren
-  /** What stands beside the pictures. */
+  /** The content of the side panel. */
   readonly details: ComponentChildren
 }
 

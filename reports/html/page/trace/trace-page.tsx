@@ -1,4 +1,4 @@
-/** A trace: the diagram, beside it the state and what changed, below it the properties over time. */
+/** The trace tab: the space-time diagram, the selected state, and property values over time. */
 import type { JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
 import type { ReportHeader, TraceView } from '../../document.ts'
@@ -29,7 +29,7 @@ export function TracePage({ view, header }: Properties): JSX.Element {
   const compared = place.compared === null ? null : Math.min(place.compared, last)
   const states = useMemo(() => statesOf(view), [view])
   const drawn = useMemo(() => pictured(view, states), [view, states])
-  // What is violated forever, and in no one state, is so where the loop closes.
+  // A liveness violation has no first bad state, so point to the end of the cycle.
   const isForEver = view.properties.some(({ first, kind, message }) => first === null && kind !== 'sometimes' && message !== '')
   const atLoop = view.loop !== null && isForEver ? view.steps.length : null
   const firstViolation = view.properties.find(({ first, kind }) => first !== null && kind !== 'sometimes')?.first ?? atLoop
@@ -75,7 +75,7 @@ export function TracePage({ view, header }: Properties): JSX.Element {
   )
 }
 
-/** A state with the step that led there, for those who hear it. */
+/** Returns the screen-reader label of a state and the step that led to it. */
 function stepName({ steps }: TraceView, step: number): string {
   const words = steps[step - 1]?.words.map(({ text }) => text).join('')
   return words === undefined ? stateName(step) : `${stateName(step)}: ${words}`

@@ -1,18 +1,18 @@
-/** Two values as one tree: what is the same, what changed, what came and what went. */
+/** Builds a tree of the differences between two states. */
 import type { Json } from '../../../../core/json.ts'
 
 export interface TreeNode {
   readonly name: string
-  /** Names from the root on, as JSON: it tells nodes apart. */
+  /** The names from the root, as a JSON array. Unique within the tree. */
   readonly path: string
   readonly before: Json | undefined
   readonly after: Json | undefined
   readonly isChanged: boolean
-  /** Empty for what has no parts, and where one side has none: then it is shown as a whole. */
+  /** Empty if either value is a primitive, in which case the node is shown whole. */
   readonly children: readonly TreeNode[]
 }
 
-/** The slots of two states. Members of a family stand under its name. */
+/** Returns one diff tree per slot. */
 export function stateTree(before: Readonly<Record<string, Json>>, after: Readonly<Record<string, Json>>): readonly TreeNode[] {
   return children(before, after, [])
 }
@@ -35,7 +35,7 @@ function parts(value: Json | undefined): Readonly<Record<string, Json>> | null {
   return typeof value === 'object' && value !== null ? (value as Readonly<Record<string, Json>>) : null
 }
 
-/** The node of a path, where there is one. */
+/** Finds a node by its `path`. */
 export function nodeAt(roots: readonly TreeNode[], path: string): TreeNode | null {
   for (const root of roots) {
     if (root.path === path) return root
@@ -44,7 +44,7 @@ export function nodeAt(roots: readonly TreeNode[], path: string): TreeNode | nul
   return null
 }
 
-/** A value on one line. Control, direction and invisible characters are escaped, as in a terminal: they would turn round what stands beside them. */
+/** Formats a value on one line. Escapes control, bidirectional and invisible characters, which could reorder the surrounding text. */
 export function short(value: Json | undefined, max = 80): string {
   if (value === undefined) return '—'
   const text = JSON.stringify(value)

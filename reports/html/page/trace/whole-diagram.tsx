@@ -1,4 +1,4 @@
-/** The diagram apart from the page: every step, with room for its text, in pictures and on paper. */
+/** Renders the full space-time diagram for image export and printing. */
 import type { JSX } from 'preact'
 import { around } from '../around.ts'
 import { pngHeight } from '../picture/png-size.ts'
@@ -9,14 +9,14 @@ import { heightOf, letterWidth, type Pictured, type Scale, scaleOf } from './sca
 
 const widthMin = 760
 const widthMax = 1600
-/** Pictures of more rows take too long to draw. */
+/** The row limit of an exported image. More would take too long to render. */
 const rowsMax = 20_000
-/** Of more rows those around the step that is looked at are printed. */
+/** The row limit for printing. The rows around the selected step are chosen. */
 export const printedMax = 2000
-/** Rows that stay together on a page. */
+/** The number of rows in a block that page breaks do not split. */
 const together = 5
 
-/** All of it, and as much as a PNG can hold around a step. */
+/** Returns the full drawing, and a smaller one around `step` that fits in a PNG. */
 export function drawingsOf(view: Pictured, step: number): readonly [Drawing, ...Drawing[]] {
   const rows = everyRow(view.steps)
   const scale = scaleFor(view)
@@ -24,7 +24,7 @@ export function drawingsOf(view: Pictured, step: number): readonly [Drawing, ...
   return [drawing(view, rows, step, scale, rowsMax), drawing(view, rows, step, scale, small)]
 }
 
-/** As wide as the longest text, within bounds. */
+/** Returns a scale wide enough for the longest step text, within limits. */
 function scaleFor(view: Pictured): Scale {
   const texts = view.steps.map(({ words }) => words.reduce((sum, { text }) => sum + text.length, 0))
   const longest = texts.reduce((most, length) => Math.max(most, length), 0)
@@ -53,7 +53,7 @@ function partText(from: number, to: number): string {
   return `the states after steps ${from.toLocaleString('en')} to ${to.toLocaleString('en')}`
 }
 
-/** The diagram on paper: the names of the lanes on every page, and no row cut by the end of one. */
+/** The printed diagram. A table repeats the lane names on each page and avoids splitting rows. */
 export function PrintedDiagram({ view, step }: { readonly view: Pictured; readonly step: number }): JSX.Element {
   const rows = everyRow(view.steps)
   const scale = scaleFor(view)

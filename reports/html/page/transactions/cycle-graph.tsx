@@ -1,4 +1,4 @@
-/** Transactions that contradict each other as a graph: a box each, and an arrow for each dependency, thick for those of the proof. */
+/** Draws a dependency cycle, with a box per transaction and an arrow per dependency. Edges of the proof are thick. */
 import type { JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
 import type { TransactionBar } from '../../document.ts'
@@ -10,7 +10,7 @@ import { edgeClass, edgeName, headOf, type ProofProperties, type ShownEdge } fro
 
 const line = 18
 const widthMax = 300
-/** Of an operation that proves a dependency. */
+/** The prefix of an operation that causes a dependency. */
 const mark = '▸ '
 const margin = 60
 
@@ -93,7 +93,7 @@ function sizeOf(transaction: TransactionBar): { readonly width: number; readonly
 interface BoxProperties {
   readonly transaction: TransactionBar
   readonly box: Box | undefined
-  /** Indexes of operations. */
+  /** The indices of the operations to highlight. */
   readonly marked: ReadonlySet<number | null>
   readonly isChosen: boolean
 }

@@ -1,19 +1,19 @@
-/** Places the transactions of a proof on a circle, so that no two boxes touch, and bends edges between the same two apart. */
+/** Lays out transaction boxes on a circle without overlap, and curves parallel edges apart. */
 
 export interface Box {
-  /** Of the middle. */
+  /** The centre. */
   readonly x: number
   readonly y: number
   readonly width: number
   readonly height: number
 }
 
-/** An arrow as a quadratic curve: from a box's border to another's. */
+/** A quadratic Bézier curve between the borders of two boxes. */
 export interface Arrow {
   readonly from: Point
   readonly bend: Point
   readonly to: Point
-  /** Where its label stands. */
+  /** The position of the label. */
   readonly middle: Point
 }
 
@@ -22,14 +22,14 @@ export interface Point {
   readonly y: number
 }
 
-/** Room for labels between boxes: as much from side to side, or as much from top to bottom. */
+/** Boxes must be `gapX` apart horizontally or `gapY` vertically, to leave room for labels. */
 const gapX = 110
 const gapY = 80
-/** So many stand well on a circle; more take too much room there. */
+/** With more boxes than this, the circle is compressed to an ellipse. */
 const circleMax = 3
-/** Between edges of the same two boxes. */
+/** The distance between parallel edges. */
 const apart = 46
-/** From the middle of a label to that of the one below. */
+/** The vertical distance between stacked labels. */
 const labelHeight = 26
 
 interface Size {
@@ -37,7 +37,7 @@ interface Size {
   readonly height: number
 }
 
-/** @param sizes of the boxes, in the order in which they go round, from the top, or from the left where they are two */
+/** Places boxes clockwise on a circle, starting at the top, or at the left if there are two. */
 export function onCircle(sizes: readonly Size[]): readonly Box[] {
   const diagonal = Math.max(0, ...sizes.map(({ width, height }) => Math.hypot(width, height))) + Math.hypot(gapX, gapY)
   const count = sizes.length
@@ -50,7 +50,7 @@ export function onCircle(sizes: readonly Size[]): readonly Box[] {
   return count <= circleMax ? round : narrowed(round)
 }
 
-/** The circle as the ellipse that takes the least room. */
+/** Scales the circle down to the smallest ellipse in which the boxes stay apart. */
 function narrowed(boxes: readonly Box[]): readonly Box[] {
   const shares = Array.from({ length: 15 }, (_, i) => (i + 1) / 15)
   const tries = shares.flatMap((byX) => shares.map((byY) => ({ byX, byY }))).sort((a, b) => a.byX * a.byY - b.byX * b.byY || a.byY - b.byY)
@@ -65,7 +65,7 @@ function isApart(a: Box, b: Box): boolean {
   return Math.abs(a.x - b.x) >= (a.width + b.width) / 2 + gapX || Math.abs(a.y - b.y) >= (a.height + b.height) / 2 + gapY
 }
 
-/** The curves of edges between different boxes, in the order of the edges. */
+/** Returns a curve for each edge. Self-loops are not supported. */
 export function arrows(boxes: readonly Box[], edges: readonly { readonly from: number; readonly to: number }[]): readonly Arrow[] {
   return edges.map(({ from, to }, i) => {
     const [a, b] = [boxes[from], boxes[to]]
@@ -78,7 +78,7 @@ export function arrows(boxes: readonly Box[], edges: readonly { readonly from: n
   })
 }
 
-/** How far along the curve a label stands: those of curves side by side would cover each other, and so stand one below the other. */
+/** Returns the curve parameter of a label, staggered so that labels of parallel edges do not overlap. */
 function labelShare(down: number, place: number): number {
   return 0.5 + Math.max(-0.4, Math.min(0.4, (place * labelHeight) / (down || 1)))
 }
@@ -88,12 +88,12 @@ function onCurve(start: Point, bend: Point, end: Point, share: number): Point {
   return { x: before * start.x + by * bend.x + after * end.x, y: before * start.y + by * bend.y + after * end.y }
 }
 
-/** Whether there is more room between two boxes from top to bottom than from side to side. */
+/** Returns true if the vertical gap between two boxes is at least the horizontal one. */
 function isBelow(a: Box, b: Box): boolean {
   return Math.abs(a.y - b.y) - (a.height + b.height) / 2 >= Math.abs(a.x - b.x) - (a.width + b.width) / 2
 }
 
-/** In the middle of the gap between two boxes, and so far aside: never inside of one. */
+/** Returns a control point in the gap between two boxes, offset sideways by `aside`. */
 function between(a: Box, b: Box, aside: number): Point {
   const [x, y] = [(a.x + b.x) / 2, (a.y + b.y) / 2]
   const [left, right] = a.x <= b.x ? [a, b] : [b, a]
@@ -104,7 +104,7 @@ function between(a: Box, b: Box, aside: number): Point {
   return { x: (gapsX.from + gapsX.to) / 2, y: y + aside }
 }
 
-/** Where a line from the middle of a box to a place outside leaves it. */
+/** Returns the point where the line from a box's centre to `to` crosses its border. */
 export function borderTowards({ x, y, width, height }: Box, to: Point): Point {
   const [dx, dy] = [to.x - x, to.y - y]
   const scale = Math.min(width / 2 / (Math.abs(dx) || 1e-9), height / 2 / (Math.abs(dy) || 1e-9))

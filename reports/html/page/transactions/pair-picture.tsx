@@ -1,4 +1,4 @@
-/** Two transactions side by side, each operation a line, and an arrow from the operation that must come first to the other. */
+/** Draws two transactions side by side, with an arrow between the operations of each dependency. */
 import type { JSX } from 'preact'
 import { useRef } from 'preact/hooks'
 import type { DependencyEdge, TransactionBar } from '../../document.ts'
@@ -11,11 +11,11 @@ const headHeight = 34
 const lineHeight = 18
 const linesMax = 3
 const padding = 12
-/** Above and below the text of a line, together. */
+/** The total vertical padding of a line. */
 const linePadding = 16
-/** Of a picture that is saved. */
+/** The width of an exported image. */
 const savedWidth = 820
-/** Between the columns, of the whole. */
+/** The gap between the columns, as a fraction of the width. */
 const gapShare = 0.24
 
 export function PairPicture({ name, title, ...picture }: ProofProperties): JSX.Element {
@@ -146,7 +146,7 @@ interface Ends {
   readonly to: { readonly x: number; readonly y: number }
 }
 
-/** From line to line; what no operation shows, such as the order of a session, from head to head. */
+/** Returns an arrow's endpoints: at the operations, or at the headings for dependencies such as session order. */
 function endsOf(edge: DependencyEdge, transactions: readonly TransactionBar[], { columns, columnWidth }: PairLayout): Ends {
   const end = (id: number, operation: number | null): Ends['from'] => {
     const at = transactions.findIndex((one) => one.id === id)
@@ -169,7 +169,7 @@ function ArrowPicture({ edge, isChosen, onChoose, from, to }: ArrowProperties): 
   const angle = Math.atan2(to.y - from.y, to.x - from.x)
   const corner = (by: number): string => `${to.x - headSize * Math.cos(angle + by)},${to.y - headSize * Math.sin(angle + by)}`
   const path = `M${from.x},${from.y} L${to.x - (headSize - 3) * Math.cos(angle)},${to.y - (headSize - 3) * Math.sin(angle)}`
-  // Where the two have not crossed yet.
+  // Put the badge near the start, before the arrows cross.
   const [x, y] = [from.x + 0.2 * (to.x - from.x), from.y + 0.2 * (to.y - from.y)]
   return (
     // biome-ignore lint/a11y/noStaticElementInteractions: the list of dependencies does the same

@@ -1,7 +1,7 @@
-/** What pictures of a proof are made of. */
+/** Types and helpers shared by the pictures of a dependency cycle. */
 import type { DependencyEdge, TransactionBar } from '../../document.ts'
 
-/** A dependency with its place in the list of all, and its number there, from 1. */
+/** A dependency with its 0-based index and its 1-based displayed number. */
 export interface ShownEdge extends DependencyEdge {
   readonly index: number
   readonly number: number
@@ -10,10 +10,10 @@ export interface ShownEdge extends DependencyEdge {
 export interface ProofProperties {
   readonly transactions: readonly TransactionBar[]
   readonly edges: readonly ShownEdge[]
-  /** Index of the edge that is looked at. */
+  /** The index of the selected edge. */
   readonly edge: number | null
   readonly onEdge: (edge: number) => void
-  /** Of the file of a picture. */
+  /** The file name of an exported image. */
   readonly name: string
   readonly title: string
 }
@@ -22,12 +22,12 @@ export function headOf({ name, process, status }: TransactionBar): string {
   return `${name ?? '?'} · process ${process}${status === 'committed' ? '' : `, ${status}`}`
 }
 
-/** `rw x`, `real-time` */
+/** Returns a label such as `rw x` or `real-time`. */
 export function edgeName({ kind, key }: DependencyEdge): string {
   return key === null ? kind : `${kind} ${key}`
 }
 
-/** Edges with odd and with even numbers look different: those of two transactions cross. */
+/** Returns an edge's CSS classes. Odd and even edges are styled differently, because they cross in a two-transaction cycle. */
 export function edgeClass({ isProof, number }: ShownEdge, isChosen: boolean): string {
   return `edge ${sideOf(number)}${isProof ? ' proof' : ''}${isChosen ? ' chosen' : ''}`
 }

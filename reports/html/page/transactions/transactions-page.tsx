@@ -1,4 +1,4 @@
-/** Transactions: what is wrong in sentences, the cycle as a graph with the reason of each edge, and all of them in time. */
+/** The transactions tab: the proof, the dependency cycle and a timeline. */
 import type { ComponentChildren, JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
 import type { ReportHeader, TransactionBar, TransactionsView } from '../../document.ts'
@@ -66,10 +66,10 @@ export function TransactionsPage({ view, header }: Properties): JSX.Element {
 
 interface Proof {
   readonly numbered: readonly ShownEdge[]
-  /** Of the picture: what contradicts itself, and what is looked at. */
+  /** The edges to draw: those of the proof, plus the selected one. */
   readonly drawn: readonly ShownEdge[]
   readonly shown: readonly TransactionBar[]
-  /** Whether at most two transactions contradict each other. */
+  /** True if the cycle has at most two transactions. */
   readonly isPair: boolean
 }
 
@@ -85,7 +85,7 @@ function proofOf(view: TransactionsView, edge: number | null): Proof {
   return { numbered, drawn, shown: isPair || proof.length === 0 ? onCycle : cast.filter(touchedBy(drawn)), isPair }
 }
 
-/** Those that the proof speaks of: on the cycle in its order, and then the others. */
+/** Returns the transactions that the proof mentions, starting with the cycle in order. */
 function castOf({ transactions, edges }: TransactionsView): readonly TransactionBar[] {
   const byId = new Map(transactions.map((transaction) => [transaction.id, transaction]))
   const round = edges.filter(({ isProof }) => isProof).map(({ from }) => from)
@@ -96,10 +96,10 @@ function castOf({ transactions, edges }: TransactionsView): readonly Transaction
 interface TimelineProperties {
   readonly view: TransactionsView
   readonly edge: number | null
-  /** Of the file of a picture. */
+  /** The file name of an exported image. */
   readonly name: string
   readonly title: string
-  /** The id of the one that is looked at where none is chosen. */
+  /** The ID of the transaction to show when none is selected. */
   readonly first: number | null
   readonly above: ComponentChildren
   readonly why: ComponentChildren

@@ -1,4 +1,4 @@
-/** The proof in sentences: those that give the reason of a dependency select it in the picture. */
+/** The proof as text. Clicking the reason for a dependency selects its edge in the picture. */
 import type { JSX } from 'preact'
 import type { TransactionsView } from '../../document.ts'
 import { Folded } from '../folded.tsx'
@@ -7,7 +7,7 @@ import { edgeName, type ShownEdge, sideOf } from './proof-picture.ts'
 interface Properties {
   readonly view: TransactionsView
   readonly edges: readonly ShownEdge[]
-  /** Index of the edge that is looked at. */
+  /** The index of the selected edge. */
   readonly edge: number | null
   readonly onEdge: (edge: number) => void
 }
