@@ -1,4 +1,4 @@
-/** Commands as text that can be copied. */
+/** Shell commands with a copy button. */
 import type { ComponentChildren, JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import type { NextCommand } from '../document.ts'
@@ -38,12 +38,12 @@ export function Command({ text, what }: { readonly text: string; readonly what?:
   )
 }
 
-/** Words that go to the next line whole: browsers break them at each hyphen. */
+/** Wraps each word in a span, so that CSS can prevent line breaks at hyphens. */
 function unbroken(text: string): ComponentChildren {
   return text.split(' ').flatMap((word, i) => [i === 0 ? '' : ' ', <span key={`${i} ${word}`}>{word}</span>])
 }
 
-/** A page that was opened as a file may not have a clipboard; what is selected can be copied all the same. */
+/** Copies text to the clipboard. Falls back to `execCommand`, since the Clipboard API may be unavailable on file: URLs. */
 async function copyText(text: string): Promise<boolean> {
   try {
     await navigator.clipboard.writeText(text)

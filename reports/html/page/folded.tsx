@@ -1,4 +1,4 @@
-/** What few ask for, folded on the screen; on paper it is open. */
+/** A collapsible section that is expanded when printed. */
 import type { ComponentChildren, JSX } from 'preact'
 import { usePrinting } from './use-printing.ts'
 

@@ -1,16 +1,16 @@
 /**
- * The hash of the page's URL. Browsers let a page change it only 100 or 200 times in ten seconds, which a key that is held down exceeds. The page
- * goes on then, and the URL follows when it can.
+ * Reads and writes the URL's hash. Browsers allow only 100 to 200 changes in ten seconds, which key repeat exceeds, so a rejected change is
+ * remembered and retried.
  */
 
 const retryMs = 500
 
-/** What the browser has refused, and the hash that it kept instead. */
+/** The hash that the browser rejected, and the one it kept instead. */
 let refused: { readonly wanted: string; readonly kept: string } | null = null
 let retry: number | undefined
 
 export function currentHash(): string {
-  // Any other hash is where the reader has gone since.
+  // If the hash has changed since, the user navigated, and that takes precedence.
   return refused?.kept === location.hash ? refused.wanted : location.hash
 }
 
@@ -19,7 +19,7 @@ export function setHash(wanted: string, how: 'pushState' | 'replaceState'): void
   try {
     history[how](null, '', wanted)
   } catch {
-    // Safari and Firefox refuse by an error, Chromium in silence.
+    // Safari and Firefox throw when rate-limited. Chromium ignores the call.
   }
   refused = location.hash === new URL(wanted, location.href).hash ? null : { wanted, kept: location.hash }
   if (refused !== null) retry = window.setTimeout(() => setHash(currentHash(), 'replaceState'), retryMs)

@@ -1,4 +1,4 @@
-/** What was found, of what, and how to find it again. */
+/** The header and footer of a report: the verdict, facts and command. */
 import type { JSX } from 'preact'
 import type { Fact, Opening, ReportHeader } from '../document.ts'
 import { toneSigns } from '../tone-signs.ts'
@@ -19,7 +19,7 @@ export function Header({ header }: { readonly header: ReportHeader }): JSX.Eleme
   )
 }
 
-/** A headline of more characters is set smaller. */
+/** Longer headlines use a smaller font. */
 const largeMax = 90
 
 function OpeningLines({ header, opening }: { readonly header: ReportHeader; readonly opening: Opening }): JSX.Element {
@@ -82,7 +82,7 @@ function Headline({ tone, size, children }: HeadlineProperties): JSX.Element {
   )
 }
 
-/** Words begin with a capital letter, as far as one can see; names such as `electionSafety` and `x` stay as they are. */
+/** Returns the CSS class that capitalizes a sentence, unless it starts with an identifier such as `electionSafety` or `x`. */
 function sentenceClass(text: string): string {
   return /^[a-z]{2,}[ ,:]/.test(text) ? 'sentence' : ''
 }
@@ -103,7 +103,7 @@ function Facts({ facts }: { readonly facts: readonly Fact[] }): JSX.Element {
 }
 
 interface FootProperties extends Pick<ReportHeader, 'facts'> {
-  /** Of the facts. */
+  /** The label of the collapsed list of facts. */
   readonly summary: string
 }
 

@@ -1,4 +1,4 @@
-/** The frame of what an oracle has judged: the verdict above, unless the page begins with it, and notes below. */
+/** The frame of a history or transactions tab: the verdict, unless the header already shows it, then the content and notes. */
 import type { ComponentChildren, JSX } from 'preact'
 import type { HistoryView, ReportHeader } from '../document.ts'
 import { toneSigns } from '../tone-signs.ts'

@@ -1,4 +1,4 @@
-/** What kinds of properties are called, in the words of the glossary. */
+/** Returns the glossary term for a kind of property. */
 
 export function kindName(kind: string): string {
   if (kind === 'always' || kind === 'step') return 'invariant'

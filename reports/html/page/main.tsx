@@ -1,4 +1,4 @@
-/** The page of a report, or of the explorer: reads its data from the file that it stands in, and draws them. */
+/** The page's entry point. Renders a report, a table or the explorer from the embedded JSON. */
 import { render } from 'preact'
 import type { ExplorerDocument } from '../../explorer/api.ts'
 import type { ReportDocument, TableDocument } from '../document.ts'

@@ -1,23 +1,23 @@
-/** Where a reader is: kept in the hash of the URL, so that a link leads there and the browser's buttons go back and forth. */
+/** The selection state of a report, stored in the URL's hash so that it can be linked to. */
 import { useCallback, useLayoutEffect, useState } from 'preact/hooks'
 import { currentHash, setHash } from './hash.ts'
 
 export interface PageLocation {
-  /** Of a table: the cell whose report is looked at; null: the table itself, or a report on its own. */
+  /** The table cell whose report is open, or null. */
   readonly cell: number | null
-  /** Which tab. */
+  /** The index of the selected tab. */
   readonly view: number
-  /** The state that is looked at: 0 is the initial one; null: the one that the page opens at. */
+  /** The selected state (0 is the initial one), or null for the report's default. */
   readonly step: number | null
-  /** The state that it is compared with; null: the one before. */
+  /** The state to compare with, or null for the previous one. */
   readonly compared: number | null
-  /** The id of the operation, or of the transaction, that is looked at; null: none is chosen. */
+  /** The ID of the selected operation or transaction, or null. */
   readonly operation: number | null
-  /** Which dependency; null: none is chosen. */
+  /** The index of the selected dependency, or null. */
   readonly edge: number | null
 }
 
-/** `#view=1&step=3`; what is missing or makes no sense is left as at first. */
+/** Parses a hash such as `#view=1&step=3`. Missing or invalid parts get their defaults. */
 export function readPlace(hash: string): PageLocation {
   const given = new URLSearchParams(hash.replace(/^#/, ''))
   const maybe = (name: string): number | null => natural(given.get(name))
@@ -36,7 +36,7 @@ export function writePlace({ cell, view, step, compared, operation, edge }: Page
   return `#view=${view}${maybe('step', step)}${maybe('with', compared)}${maybe('operation', operation)}${maybe('edge', edge)}${maybe('cell', cell)}`
 }
 
-/** The place, and how to go to another one; what is not said stays. */
+/** Returns the current location and a function that updates some of its fields. */
 export function usePlace(): readonly [PageLocation, (to: Partial<PageLocation>) => void] {
   const [place, setPlace] = useState(() => readPlace(currentHash()))
   useLayoutEffect(() => {
@@ -47,7 +47,7 @@ export function usePlace(): readonly [PageLocation, (to: Partial<PageLocation>) 
   const go = useCallback((to: Partial<PageLocation>) => {
     const next = { ...readPlace(currentHash()), ...to }
     setHash(writePlace(next), 'replaceState')
-    // Every component that asks for the place hears of it.
+    // Notify every component that uses this hook.
     dispatchEvent(new HashChangeEvent('hashchange'))
   }, [])
   return [place, go]

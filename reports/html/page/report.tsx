@@ -1,4 +1,4 @@
-/** A report: what was found, and the views of it under tabs. */
+/** A report page: the header and one tab per view. */
 import type { JSX } from 'preact'
 import type { ReportDocument, ReportView } from '../document.ts'
 import { NextCommands } from './command.tsx'
@@ -71,10 +71,10 @@ export function Report({ document: { header, views } }: { readonly document: Rep
   )
 }
 
-/** Views that have the commands beside their picture. */
+/** The views that render the follow-up commands themselves. */
 const besideIt: ReadonlySet<ReportView['kind']> = new Set(['trace', 'history', 'transactions', 'replay'])
 
-/** With the level, where there are several of a kind. */
+/** Returns a tab's label, which is its level if there are several views of its kind. */
 function tabName(view: ReportView, views: readonly ReportView[]): string {
   const isOnly = views.filter(({ kind }) => kind === view.kind).length === 1
   return isOnly || !('level' in view) ? viewNames[view.kind] : view.level

@@ -1,4 +1,4 @@
-/** Hands what the page has made to the browser, as a file. */
+/** Downloads a blob as a file. */
 export function save(content: Blob, name: string): void {
   const link = document.createElement('a')
   link.href = URL.createObjectURL(content)

@@ -1,4 +1,4 @@
-/** What is wider or higher than its place, and can be scrolled by keyboard, too. */
+/** A scrollable region that can be focused with the keyboard. */
 import type { ComponentChildren, JSX } from 'preact'
 
 export function Scrolled({ label, children }: { readonly label: string; readonly children: ComponentChildren }): JSX.Element {

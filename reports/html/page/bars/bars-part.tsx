@@ -1,4 +1,4 @@
-/** A part of the bars, as large as what is in sight of them: with the names of its rows at the left, and time and states above. */
+/** Draws the part of a timeline that lies in a viewport, with row names on the left and the time axis and states on top. */
 import { Fragment, type JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
 import { type CrowdSpan, merged } from './crowd.ts'
@@ -11,40 +11,40 @@ export const rowHeight = 46
 const barHeight = 31
 const axisHeight = 24
 const statesHeight = 32
-/** Shorter states are not drawn: in a picture of many, nobody could tell them apart. */
+/** State spans up to this many pixels wide are not drawn. */
 const stateMin = 3
 export const namesWidth = 104
-/** Free at the end of a picture. */
+/** The right margin, in pixels. */
 export const right = 24
-/** Where more bars are in sight they are too small for labels, and for their places in the order. */
+/** With more visible bars than this, labels and order points are omitted. */
 const labelledMax = 1200
-/** Of a smaller picture, points are drawn without their places. */
+/** Below this zoom, order points are drawn without numbers. */
 const numberedMin = 0.8
 
-/** What stays above the rows. */
+/** Returns the height of the fixed header above the rows. */
 export function headHeight({ states }: Pick<BarLayout, 'states'>): number {
   return axisHeight + (states.length === 0 ? 0 : statesHeight)
 }
 
 export interface Marks extends Pick<BarEvidence, 'gap'> {
   readonly chosen: number | null
-  /** Drawn heavier. */
+  /** The IDs of the bars to draw with a bold outline. */
   readonly core: ReadonlySet<number>
-  /** Marked as wrong. */
+  /** The ID of the bar to mark as the violation. */
   readonly failing: number | null
 }
 
 interface Properties extends Marks {
   readonly layout: BarLayout
-  /** Pixels of the picture for each of the layout. */
+  /** Screen pixels per layout pixel. */
   readonly zoom: number
-  /** Where the part is in the whole picture. */
+  /** The visible region of the full timeline. */
   readonly sight: Viewport
   readonly byRow: readonly (readonly PlacedBar[])[]
   readonly byId: ReadonlyMap<number, PlacedBar>
-  /** Every bar has its label, however many there are. */
+  /** Forces labels regardless of the number of bars. */
   readonly isLabelled?: boolean
-  /** The time that others are told from, in nanoseconds; by default that of the first bar. */
+  /** The origin of the time axis, in nanoseconds. Defaults to the first tick. */
   readonly since?: number | null
 }
 
@@ -71,7 +71,7 @@ export function BarsPart({
   const yOf = (row: number): number => head + row * rowHeight - sight.y
   const bars = useMemo(() => rows.flatMap((row) => barsBetween(byRow[row] ?? [], from, to)), [byRow, sight, zoom])
   const isClose = isLabelled || bars.length <= labelledMax
-  // All of them: those that stand out are drawn above, and what is chosen changes nothing here.
+  // Includes the highlighted bars, which are drawn again on top, so the path does not depend on the selection.
   const crowd = useMemo(
     () => (isClose ? '' : rows.map((row) => crowdPath(byRow[row] ?? [], xOf, yOf(row))).join('')),
     [byRow, sight, zoom, isClose],
@@ -149,12 +149,12 @@ export function BarsPart({
 interface PointProperties {
   readonly x: number
   readonly y: number
-  /** Null: there is no room for it. */
+  /** The number to display, or null if there is no room. */
   readonly position: number | null
   readonly isChosen: boolean
 }
 
-/** On the lower edge of its bar, below the label. */
+/** Draws a linearization point on the lower edge of its bar. */
 function PointPicture({ x, y, position, isChosen }: PointProperties): JSX.Element {
   const width = position === null ? 7 : pointWidth(position)
   const height = position === null ? 7 : 17
@@ -183,7 +183,7 @@ interface GapProperties {
   readonly yOf: (row: number) => number
 }
 
-/** The time between two operations, from the row of one to that of the other. */
+/** Shades the interval between one operation's return and another's call. */
 function Gap({ bars: [before, after], xOf, yOf }: GapProperties): JSX.Element | null {
   if (before === undefined || after === undefined) return null
   const [from, to] = [xOf(before.to), xOf(after.from)]
@@ -203,7 +203,7 @@ interface StatesProperties {
   readonly sight: Viewport
 }
 
-/** What the object held, over time. */
+/** Draws the object's state over time. */
 function States({ layout: { states }, failing, xOf, sight }: StatesProperties): JSX.Element | null {
   if (states.length === 0) return null
   const y = axisHeight + 2
@@ -234,10 +234,10 @@ function States({ layout: { states }, failing, xOf, sight }: StatesProperties): 
 
 interface BarProperties {
   readonly bar: PlacedBar
-  /** What is out of sight is cut off. */
+  /** The left and right ends, clamped near the viewport. */
   readonly x: number
   readonly end: number
-  /** Where the picture ends: labels do before. */
+  /** The right edge of the viewport, which labels must not cross. */
   readonly edge: number
   readonly y: number
   readonly isCore: boolean
@@ -261,7 +261,7 @@ function BarPicture({ bar: { item }, x, end, y, isCore, isFailing, isChosen }: B
   )
 }
 
-/** Above its place in the order; at the left edge of what is in sight, where the bar begins before. */
+/** Draws a bar's label, which stays visible when the bar starts left of the viewport. */
 function BarLabel({ bar: { item }, x, end, edge, y, isFailing, isChosen }: BarProperties): JSX.Element {
   const start = Math.max(x, namesWidth - 4)
   return (
@@ -271,7 +271,7 @@ function BarLabel({ bar: { item }, x, end, edge, y, isFailing, isChosen }: BarPr
   )
 }
 
-/** A line down from the chosen bar, so that it is found where bars are small. */
+/** Draws a vertical line that locates the selected bar when zoomed out. */
 function Here({
   bar,
   xOf,
@@ -294,7 +294,7 @@ function crowdPath(row: readonly PlacedBar[], xOf: (x: number) => number, y: num
     .join('')
 }
 
-/** As many as do not overlap, and are not cut off at the right. */
+/** Returns the visible axis ticks that neither overlap nor cross the right edge. */
 function ticksInSight(
   { ticks }: BarLayout,
   from: number,

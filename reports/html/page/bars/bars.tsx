@@ -1,6 +1,6 @@
 /**
- * Operations as bars in rows of processes, with the order that explains them drawn through. However large, only what is in sight is
- * drawn: a picture as large as its window stays in place while an empty one as large as the whole scrolls beneath it.
+ * A scrollable timeline with one row of operation bars per process. It is virtualized: a viewport-sized SVG stays fixed while an empty
+ * full-size one provides the scroll range.
  */
 import type { JSX } from 'preact'
 import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks'
@@ -14,13 +14,13 @@ export const farSentence =
 
 interface Properties extends Marks {
   readonly layout: BarLayout
-  /** Pixels of the picture for each of the layout. */
+  /** Screen pixels per layout pixel. */
   readonly zoom: number
   readonly label: string
   readonly onChoose: (id: number) => void
-  /** Null: the mouse is on none. */
+  /** Called with null when the pointer is not over a bar. */
   readonly onHover: (id: number | null) => void
-  /** Told when it is known, and when it changes: the zoom that shows everything. */
+  /** Called with the zoom that fits the whole timeline, initially and whenever it changes. */
   readonly onWhole: (zoom: number) => void
 }
 
@@ -91,7 +91,7 @@ function scrollTo(
   if (y < element.scrollTop || y + rowHeight > element.scrollTop + high) element.scrollTop = y - high / 2
 }
 
-/** What is in the middle stays there while the zoom changes. */
+/** Keeps the centre of the viewport fixed while zooming. */
 function useKeptMiddle(box: { readonly current: HTMLElement | null }, zoom: number): void {
   const last = useRef(zoom)
   useLayoutEffect(() => {

@@ -1,11 +1,11 @@
-/** Bars too small to tell apart: what they cover, in few shapes. */
+/** Merges bars that are too small to distinguish into a few shapes. */
 
 export interface CrowdSpan {
   readonly from: number
   readonly to: number
 }
 
-/** What spans of a line cover, from left to right, those that are less than a pixel apart as one; each is a pixel wide at least. */
+/** Merges sorted spans that are less than a pixel apart. Each result is at least one pixel wide. */
 export function merged(spans: readonly CrowdSpan[]): readonly CrowdSpan[] {
   const all: { from: number; to: number }[] = []
   for (const { from, to } of spans) {

@@ -1,4 +1,4 @@
-/** Where bars in a long row of time are cut to fit on paper: where labels are whole on one side at least. */
+/** Splits a long timeline into lines for printing, avoiding cuts that leave no room for a bar's label on either side. */
 import { type BarLayout, labelRoom } from './layout.ts'
 import { textPixels } from './text.ts'
 
@@ -7,10 +7,10 @@ export interface Cut {
   readonly to: number
 }
 
-/** A part is at least so much of the room: no cut is worth more. */
+/** The minimum length of a line, as a fraction of the available width. */
 const least = 0.6
 
-/** Parts of at most so many pixels of the layout, from left to right, with nothing left out. */
+/** Splits the layout into contiguous ranges of at most `room` pixels. */
 export function cutsOf({ bars, width }: Pick<BarLayout, 'bars' | 'width'>, room: number): readonly Cut[] {
   const sized = bars.map(({ item, from, to }) => ({ from, to, needs: textPixels(item.label) + labelRoom }))
   const cuts: Cut[] = []
@@ -38,7 +38,7 @@ export function cutsOf({ bars, width }: Pick<BarLayout, 'bars' | 'width'>, room:
   return cuts
 }
 
-/** A layout of some of its rows only, which move together. */
+/** Returns the layout restricted to `rows`, renumbered from 0. */
 export function withRows(layout: BarLayout, rows: readonly number[]): BarLayout {
   const places = new Map(rows.map((row, i) => [row, i]))
   const moved = <T extends { readonly row: number }>(all: readonly T[]): readonly T[] =>

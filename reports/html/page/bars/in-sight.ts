@@ -1,4 +1,4 @@
-/** What of a large picture can be seen: only that is drawn. */
+/** Tracks the visible region of a scrollable element. */
 import type { RefObject } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 

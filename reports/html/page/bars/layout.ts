@@ -1,6 +1,6 @@
 /**
- * Where the bars of operations stand: a row for each process, and on a time axis that is warped: calls and returns are in their order,
- * and as far apart as labels and points need. Distances say nothing; only the order does. The terminal's pictures do the same in columns.
+ * Lays out operation bars, with a row per process. The time axis is not to scale: calls and returns keep their order and are spaced as far
+ * as labels and points require.
  */
 import { type Placed, placedInTime, type RankedEvent, type Track } from '../../../../core/tracks.ts'
 import type { HistoryObject, OrderPlace } from '../../document.ts'
@@ -10,10 +10,10 @@ export interface BarItem {
   readonly id: number
   readonly process: string
   readonly label: string
-  /** Positions in the history; null: it never returned. A call at the position of a return comes before it. */
+  /** Event indices in the history. `return` is null if the operation never returned. At equal indices, a call precedes a return. */
   readonly call: number
   readonly return: number | null
-  /** Nanoseconds, where the history has them. */
+  /** In nanoseconds, or null if the history has no timestamps. */
   readonly callTime: number | null
   readonly returnTime: number | null
 }
@@ -21,21 +21,21 @@ export interface BarItem {
 export interface PlacedBar {
   readonly item: BarItem
   readonly row: number
-  /** Where it begins and ends, in pixels; one that never returned goes on to the end of the picture. */
+  /** The horizontal extent in pixels. An operation that never returned extends to the right edge. */
   readonly from: number
   readonly to: number
 }
 
-/** Where an operation of an order takes effect. */
+/** The point at which an operation takes effect in an order. */
 export interface BarPoint {
   readonly id: number
-  /** In the order, from 1. */
+  /** The 1-based position in the order. */
   readonly position: number
   readonly x: number
   readonly row: number
 }
 
-/** While the specification is in a state, as the order has it. */
+/** An interval during which the object is in one state. */
 export interface StateSpan {
   readonly from: number
   readonly to: number
@@ -49,36 +49,36 @@ export interface Tick {
 }
 
 export interface BarLayout {
-  /** The process of each row; those whose own operations overlap have several. */
+  /** The process of each row. A process with overlapping operations has several rows. */
   readonly rows: readonly string[]
-  /** In the order of calls. */
+  /** In call order. */
   readonly bars: readonly PlacedBar[]
   readonly points: readonly BarPoint[]
-  /** Whether every point is inside its bar, and each comes after the one before: the order is that of some moments in time. */
+  /** True if the order respects real time, so that the points run left to right inside their bars. */
   readonly isInTime: boolean
-  /** From left to right; none where the order is not in time. */
+  /** From left to right. Empty unless `isInTime`. */
   readonly states: readonly StateSpan[]
   readonly ticks: readonly Tick[]
   readonly width: number
 }
 
-/** Pixels of a bar beside its label. */
+/** The padding around a bar's label, in pixels. */
 export const labelRoom = 18
 const left = 8
 const eventGap = 7
 const barGap = 6
-/** Time that is a reason is seen as such. */
+/** Extra width that makes the real-time gap of a violation visible. */
 const gapRoom = 30
-/** An open end is seen as one. */
+/** Extra width for a bar that never returned. */
 const openRoom = 26
 const tickGap = 110
 
-/** What bars are drawn with: the order that explains them, the one that it cannot explain, and the time between two of them. */
+/** The annotations of a timeline: an order, the failing operation and the real-time gap. */
 export type BarEvidence = Pick<HistoryObject, 'order' | 'failing' | 'gap'>
 
 export const noEvidence: BarEvidence = { order: null, failing: null, gap: null }
 
-/** Pixels of a point with its place in the order. */
+/** Returns the width in pixels of a numbered point. */
 export function pointWidth(position: number): number {
   return 11 + 6.5 * String(position).length
 }
@@ -108,19 +108,19 @@ export function layOutBars(items: readonly BarItem[], { order, failing, gap }: B
   return { rows, bars, points, isInTime, states: isInTime ? statesOf(places, points, until) : [], ticks: ticksOf(events, x), width }
 }
 
-/** The room of an item, at least. */
+/** Returns the minimum width of a bar. */
 function roomOf({ label, return: end }: BarItem): number {
   return textPixels(label) + labelRoom + (end === null ? openRoom : 0)
 }
 
 interface Slots {
-  /** Of each operation of the order: the event after which it takes effect; null: the order is not one of time. */
+  /** For each operation in the order, the event after which it takes effect. Null if the order contradicts real time. */
   readonly of: readonly number[] | null
-  /** How many take effect between an event and the next. */
+  /** The number of points between each event and the next. */
   readonly counts: ReadonlyMap<number, number>
 }
 
-/** The earliest moments that an order allows: each operation after its call and after the one before. */
+/** Assigns each point the earliest slot that follows both its call and the previous point. */
 function slotsOf(order: readonly OrderPlace[], placed: readonly Placed<BarItem>[]): Slots {
   const byId = new Map(placed.map((one) => [one.item.id, one]))
   const of: number[] = []
@@ -141,7 +141,7 @@ function countOf({ counts }: Slots, slot: number): number {
   return counts.get(slot) ?? 0
 }
 
-/** The leftmost places of events that leave room for every bar and every point. */
+/** Returns the leftmost event positions that leave room for every bar and point. */
 function positionsOf(events: readonly RankedEvent<BarItem>[], slots: Slots, pointGap: number, beforeGap: number | null): number[] {
   const x: number[] = []
   const freeAt = new Map<Track, number>()
@@ -189,7 +189,7 @@ function pointsOf(
   return { points, isInTime: true }
 }
 
-/** Nothing is told between operations that others come between in the order, nor after what cannot be explained. */
+/** Returns the state spans up to `until`, leaving gaps where the order has operations that are not shown. */
 function statesOf(places: readonly OrderPlace[], points: readonly BarPoint[], until: number): StateSpan[] {
   const spans: { from: number; to: number; text: string }[] = []
   const add = (from: number, to: number, text: string | null): void => {

@@ -1,8 +1,8 @@
-/** Finds bars and points by where they are. */
+/** Lookups of bars and points by position. */
 import { firstWhere } from '../../../../core/bisect.ts'
 import type { BarLayout, BarPoint, PlacedBar } from './layout.ts'
 
-/** The bars of each row, from left to right. */
+/** Groups the bars by row, from left to right. */
 export function barsByRow({ rows, bars }: Pick<BarLayout, 'rows' | 'bars'>): readonly (readonly PlacedBar[])[] {
   const byRow = rows.map((): PlacedBar[] => [])
   for (const bar of bars) byRow[bar.row]?.push(bar)
@@ -13,21 +13,21 @@ export function barsById({ bars }: Pick<BarLayout, 'bars'>): ReadonlyMap<number,
   return new Map(bars.map((bar) => [bar.item.id, bar]))
 }
 
-/** Bars of a row that do not overlap, from left to right: those that reach into a part of it. */
+/** Returns the bars that intersect a range. The row must be sorted and free of overlaps. */
 export function barsBetween(row: readonly PlacedBar[], from: number, to: number): readonly PlacedBar[] {
   const first = firstWhere(0, row.length, (i) => (row[i]?.to ?? 0) >= from)
   const end = firstWhere(0, row.length, (i) => (row[i]?.from ?? 0) > to)
   return row.slice(first, end)
 }
 
-/** Points that are in order of place: those in a part, and one on either side. */
+/** Returns the points in a range, plus one on each side. The points must be sorted by x. */
 export function pointsBetween(points: readonly BarPoint[], from: number, to: number): readonly BarPoint[] {
   const first = firstWhere(0, points.length, (i) => (points[i]?.x ?? 0) >= from)
   const end = firstWhere(0, points.length, (i) => (points[i]?.x ?? 0) > to)
   return points.slice(Math.max(0, first - 1), end + 1)
 }
 
-/** The bar of the row above (-1) or below (1) that has one which is nearest to the middle of a bar; null: there is none. */
+/** Returns the horizontally nearest bar in the row above (-1) or below (1), or null. */
 export function nearestBeside(byRow: readonly (readonly PlacedBar[])[], bar: PlacedBar, by: 1 | -1): PlacedBar | null {
   const middle = centre(bar)
   const [nearest] = [...(byRow[bar.row + by] ?? [])].sort((a, b) => Math.abs(centre(a) - middle) - Math.abs(centre(b) - middle))

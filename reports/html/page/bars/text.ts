@@ -1,6 +1,6 @@
-/** How wide text is, about, without asking the browser for each. */
+/** Estimates text widths without measuring them in the DOM. */
 
-/** Pixels of a character of labels, whose font is monospaced. */
+/** The width in pixels of a character in the monospaced label font. */
 const narrow = 7.3
 
 export function textPixels(text: string): number {
@@ -9,7 +9,7 @@ export function textPixels(text: string): number {
   return width
 }
 
-/** As much of a text as fits, with `…` for what is taken out of its middle; empty where not even that fits. */
+/** Shortens text to a width by replacing its middle with `…`. Returns the empty string if nothing fits. */
 export function fitted(text: string, pixels: number): string {
   if (textPixels(text) <= pixels) return text
   const characters = Array.from(text)
@@ -22,7 +22,7 @@ export function fitted(text: string, pixels: number): string {
   return ''
 }
 
-/** A text on at most so many lines, broken between words where there are any; the last one is shortened where it does not fit. */
+/** Wraps text into at most `linesMax` lines, at spaces if possible. The last line is shortened to fit. */
 export function wrapped(text: string, pixels: number, linesMax: number): readonly string[] {
   const lines: string[] = []
   let rest = text.trim()
@@ -37,7 +37,7 @@ export function wrapped(text: string, pixels: number, linesMax: number): readonl
   return [...lines, fitted(rest, pixels)]
 }
 
-/** How much of a text's beginning is at most so wide, in units of its length. */
+/** Returns the length, in UTF-16 units, of the longest prefix that fits. */
 function lengthWithin(text: string, pixels: number): number {
   let [length, width] = [0, 0]
   for (const character of text) {
@@ -48,19 +48,19 @@ function lengthWithin(text: string, pixels: number): number {
   return length
 }
 
-/** East Asian characters and emoji. */
+/** Roughly detects East Asian characters and emoji. */
 function isWide(character: string): boolean {
   return (character.codePointAt(0) ?? 0) >= 0x1100
 }
 
-/** `4 ms`, `1.25 s`; of nanoseconds. */
+/** Formats a duration, such as `4 ms` or `1.25 s`. */
 export function timeText(nanoseconds: number): string {
   const size = Math.abs(nanoseconds)
   const [unit, name] = size >= 1e9 ? [1e9, 's'] : size >= 1e6 ? [1e6, 'ms'] : size >= 1e3 ? [1e3, 'µs'] : [1, 'ns']
   return `${Number((nanoseconds / unit).toPrecision(6))} ${name}`
 }
 
-/** A text of at most so many characters, without its middle where it is longer. */
+/** Shortens text to `maxLength` characters by replacing its middle with `…`. */
 export function shortened(text: string, most: number): string {
   const characters = Array.from(text)
   if (characters.length <= most) return text

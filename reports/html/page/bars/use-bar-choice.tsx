@@ -1,4 +1,4 @@
-/** Choosing one bar of many: by keys and buttons; what the mouse is on is looked at meanwhile. */
+/** Selection and hover state of a timeline, with its keys and buttons. */
 import type { JSX } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import { WalkButtons } from '../walk-buttons.tsx'
@@ -7,23 +7,23 @@ import { barsByRow, nearestBeside } from './search.ts'
 
 export interface BarChoice {
   readonly chosen: number | null
-  /** Its index among all; 0 where there are none. */
+  /** The index of the selected bar, or 0 if there is none. */
   readonly at: number
   readonly count: number
   readonly toIndex: (index: number) => void
-  /** The index of what the mouse is on, or else of the chosen one; -1: there are none. */
+  /** The index of the hovered bar, or else of the selected one, or -1. */
   readonly shown: number
   readonly hover: (id: number | null) => void
   readonly keys: Readonly<Record<string, () => void>>
 }
 
 interface Options {
-  /** In the order of their calls. */
+  /** In call order. */
   readonly bars: readonly { readonly id: number }[]
   readonly layout: BarLayout
-  /** May be one that there is not. */
+  /** The ID from the URL, which may not exist. */
   readonly asked: number | null
-  /** What is chosen then. */
+  /** The ID to select if the requested one does not exist. */
   readonly first: number | null
   readonly choose: (id: number) => void
 }
@@ -57,7 +57,7 @@ export function useBarChoice({ bars, layout, asked, first, choose }: Options): B
 
 interface ButtonProperties {
   readonly choice: BarChoice
-  /** What a bar is: `operation`. */
+  /** The singular noun for a bar, such as `operation`. */
   readonly what: string
 }
 

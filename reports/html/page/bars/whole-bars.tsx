@@ -1,4 +1,4 @@
-/** Bars apart from the page: all of them, each with its label, in pictures and on paper. */
+/** Renders a fully labelled timeline for image export and printing. */
 import type { JSX } from 'preact'
 import { around } from '../around.ts'
 import { pngPart } from '../picture/png-size.ts'
@@ -9,20 +9,20 @@ import type { Viewport } from './in-sight.ts'
 import { type BarEvidence, type BarItem, type BarLayout, layOutBars } from './layout.ts'
 import { barsBetween, barsById, barsByRow } from './search.ts'
 
-/** Of more bars those around the chosen one are printed. */
+/** The maximum number of bars to print. Those around the selection are chosen. */
 export const printedMax = 2000
-/** Of a part on paper, which is made smaller to fit. */
+/** The width of a printed line, before it is scaled to the page. */
 const paperWidth = 960
 const rowsTogether = 20
 
 interface Whole {
   readonly layout: BarLayout
   readonly marks: Marks
-  /** What the bars are: `operations`. */
+  /** The plural noun for the bars, such as `operations`. */
   readonly what: string
 }
 
-/** All of it, and as much as a PNG can hold around the chosen bar. */
+/** Returns the full drawing, and a smaller one around the selected bar that fits in a PNG. */
 export function barDrawings({ layout, marks, what }: Whole): readonly [Drawing, ...Drawing[]] {
   const width = namesWidth + Math.ceil(layout.width) + right
   const height = headHeight(layout) + layout.rows.length * rowHeight + 8
@@ -46,14 +46,14 @@ export function barDrawings({ layout, marks, what }: Whole): readonly [Drawing, 
 }
 
 interface PrintedProperties {
-  /** In the order of their calls. */
+  /** In call order. */
   readonly items: readonly BarItem[]
   readonly evidence: BarEvidence
   readonly marks: Marks
   readonly what: string
 }
 
-/** Bars on paper: time goes on in the next line, as music does. */
+/** The printed timeline, wrapped into lines like a musical score. */
 export function PrintedBars({ items, evidence, marks, what }: PrintedProperties): JSX.Element {
   const at = Math.max(
     0,
@@ -81,7 +81,7 @@ export function PrintedBars({ items, evidence, marks, what }: PrintedProperties)
 }
 
 interface LinesProperties extends Omit<Whole, 'what'> {
-  /** When the whole begins, of which this may be a part. */
+  /** The origin of the time axis, in nanoseconds. */
   readonly since: number | null
 }
 

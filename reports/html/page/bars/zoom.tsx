@@ -1,29 +1,29 @@
-/** Buttons and keys to zoom by. */
+/** Zoom state and controls for a timeline. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 
 export interface Zoom {
   readonly zoom: number
-  /** Whether everything is in sight where labels have the room that they need. */
+  /** True if the whole timeline is visible at full label size. */
   readonly fits: boolean
   readonly closer: () => void
   readonly further: () => void
-  /** As large as labels need, and as large as there is room for. */
+  /** Resets the zoom to full label size, or larger to fill the viewport. */
   readonly plain: () => void
-  /** As small as it takes to see everything. */
+  /** Zooms to fit the whole timeline. */
   readonly whole: () => void
   readonly onWhole: (zoom: number) => void
 }
 
 const step = 1.5
-/** Closer than labels need, where they leave room. */
+/** The maximum zoom factor. */
 const closest = 4
-/** Browsers scroll over no more. */
+/** The widest scrollable area that browsers handle, in pixels. */
 const pixelsMax = 15_000_000
 
-/** @param width of the picture, where labels have the room that they need */
+/** @param width the timeline's width at zoom 1 */
 export function useZoom(width: number): Zoom {
-  // Null: as at first.
+  // Null selects the default zoom.
   const [chosen, choose] = useState<number | null>(null)
   const [whole, setWhole] = useState(1)
   const most = Math.max(1, whole, Math.min(closest, pixelsMax / width))
@@ -41,12 +41,11 @@ export function useZoom(width: number): Zoom {
   }
 }
 
-/** `+`, `-`, `1` and `0`. */
 export function zoomKeys({ closer, further, plain, whole }: Zoom): Readonly<Record<string, () => void>> {
   return { '+': closer, '-': further, '1': plain, '0': whole }
 }
 
-/** Where there is nothing to zoom to, there are none. */
+/** Renders nothing if the whole timeline already fits. */
 export function ZoomButtons({ zoom: { fits, closer, further, plain, whole } }: { readonly zoom: Zoom }): JSX.Element | null {
   if (fits) return null
   return (

@@ -1,4 +1,4 @@
-/** What a check has explored: how much at which depth, which actions, and the graph of states. */
+/** The exploration tab: the state graph, and statistics by property, action and depth. */
 import type { JSX } from 'preact'
 import type { ExplorationView, ReportHeader } from '../../document.ts'
 import { kindName } from '../kinds.ts'

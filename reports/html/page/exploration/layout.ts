@@ -1,4 +1,4 @@
-/** Places the states of a graph: one line a depth, and in a line near those that lead there (Sugiyama, Tagawa, Toda 1981, barycenters). */
+/** A layered layout of the state graph, with one row per depth, ordered by the barycentre heuristic (Sugiyama, Tagawa and Toda, 1981). */
 import type { DrawnGraph } from '../../document.ts'
 
 export interface PlacedState {
@@ -8,10 +8,10 @@ export interface PlacedState {
 
 const gapX = 26
 const gapY = 54
-/** More sweeps change little. */
+/** Further sweeps change the layout little. */
 const sweeps = 6
 
-/** @returns where each node stands, in the order of the nodes */
+/** Returns the position of each node, by index. */
 export function layOut({ nodes, edges }: Pick<DrawnGraph, 'nodes' | 'edges'>): readonly PlacedState[] {
   const lines: number[][] = []
   for (const [i, { depth }] of nodes.entries()) {

@@ -1,4 +1,4 @@
-/** A graph of states to look around in: moved by dragging or arrow keys, zoomed by the wheel, buttons or + and -. */
+/** An interactive state graph. Drag or use the arrow keys to pan, and use the wheel, the buttons or + and - to zoom. */
 import type { JSX } from 'preact'
 import { useMemo, useRef, useState } from 'preact/hooks'
 import type { DrawnGraph } from '../../document.ts'
@@ -19,16 +19,16 @@ interface Window {
 }
 
 const ratio = 0.55
-/** Of what is in sight, saved. */
+/** The width of an exported image of the visible region. */
 const savedWidth = 1200
-/** So that a title fits. */
+/** The minimum width of an exported image, so that its title fits. */
 const savedWidthMin = 640
 
 interface Properties {
   readonly graph: DrawnGraph
-  /** How many states the check has seen. */
+  /** The number of states that the check visited. */
   readonly seen: number
-  /** Of the file of a picture. */
+  /** The file name of an exported image. */
   readonly name: string
   readonly title: string
 }
@@ -37,7 +37,7 @@ export function StateGraphPicture({ graph, seen, name, title }: Properties): JSX
   const isPrinting = usePrinting()
   const placed = useMemo(() => layOut(graph), [graph])
   const whole = useMemo(() => boundsOf(placed), [placed])
-  // Of many states, those of the trace are to be seen at first, with what is near.
+  // Start with the trace in view, if there is one.
   const [window, setWindow] = useState(() => {
     const onTrace = placed.filter((_, id) => graph.nodes[id]?.isOnTrace)
     return onTrace.length === 0 ? whole : boundsOf(onTrace)
@@ -93,7 +93,7 @@ export function StateGraphPicture({ graph, seen, name, title }: Properties): JSX
         </span>
       </div>
       <div class="side-by-side">
-        {/* The buttons, the keys and the list of steps do what the mouse does here. */}
+        {/* The buttons, keys and step list provide keyboard access to these mouse actions. */}
         <svg
           ref={svg}
           class="states"
@@ -223,7 +223,7 @@ type Point = { readonly x: number; readonly y: number } | undefined
 function edgePath(from: Point, to: Point): string {
   if (from === undefined || to === undefined) return ''
   if (from === to) return `M${from.x + 6},${from.y} c14,-14 14,14 0,4`
-  // Steps that lead up or stay at a depth bend aside, or they would lie on others.
+  // Bend edges that go up or sideways, so that they do not overlap others.
   const bend = to.y <= from.y ? 30 : 0
   return `M${from.x},${from.y}Q${(from.x + to.x) / 2 + bend},${(from.y + to.y) / 2} ${to.x},${to.y}`
 }
@@ -234,7 +234,7 @@ function boxOf({ x, y, width }: Window): string {
 
 type Points = readonly { readonly x: number; readonly y: number }[]
 
-/** What is drawn, with a margin. */
+/** Returns the bounding box of the nodes, with a margin. */
 function extentOf(placed: Points): Window & Size {
   let [left, right, bottom] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY, Number.NEGATIVE_INFINITY]
   for (const { x, y } of placed) {
@@ -245,14 +245,14 @@ function extentOf(placed: Points): Window & Size {
   return { x: left - 30, y: -30, width: right - left + 60, height: bottom + 60 }
 }
 
-/** The window that shows everything. */
+/** Returns the view window that contains all nodes. */
 function boundsOf(placed: Points): Window {
   const { x, y, width, height } = extentOf(placed)
   const wide = Math.max(width, height / ratio, 300)
   return { x: x + (width - wide) / 2, y: y + (height - wide * ratio) / 2, width: wide }
 }
 
-/** Of a picture of everything. */
+/** Returns the size and view box for exporting the whole graph. */
 function savedBox(placed: Points): Size & { readonly viewBox: string } {
   const { x, y, width, height } = extentOf(placed)
   const wide = Math.max(width, savedWidthMin)

@@ -1,8 +1,8 @@
-/** Asks the server that has served the page. */
+/** The client for the explorer's JSON API. */
 import { thrownText } from '../../../../core/errors.ts'
 import type { Questions, RefusedQuestion } from '../../../explorer/api.ts'
 
-/** @param signal ends the question; nothing comes of it then */
+/** Sends a request to the server. Never rejects: failures, including an abort, resolve to an error response. */
 export async function ask<N extends keyof Questions>(
   name: N,
   question: Questions[N]['question'],

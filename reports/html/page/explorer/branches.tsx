@@ -1,4 +1,4 @@
-/** What has been walked, as a tree: the present path, and the other ways that were taken below the places where they leave it. */
+/** Renders the visited paths as a tree, with other branches nested where they leave the current path. */
 import type { JSX } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import type { Path, PathAnswer } from '../../../explorer/api.ts'

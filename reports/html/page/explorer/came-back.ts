@@ -1,7 +1,6 @@
-/** What is said where a path is back in a state where it was before. */
 import type { LassoPath } from '../../../explorer/api.ts'
 
-/** @param at the step after which it is back */
+/** Describes a path that has returned to an earlier state, or is stuck, after `at` steps. */
 export function cameBackText({ loop, unfair, violated }: LassoPath, at: number): string {
   const names = violated.map(({ property }) => property).join(', ')
   if (loop === at) return `nothing can happen any more; that it stays like this forever violates ${names}`

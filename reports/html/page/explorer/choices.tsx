@@ -1,4 +1,4 @@
-/** The next steps: what can happen here and what it would change, and what cannot and why. */
+/** Lists the enabled steps with their effects, and the disabled actions with their guards. */
 import type { JSX } from 'preact'
 import type { Phrase } from '../../../../traces/drawing/phrases.ts'
 import type { ChoicesAnswer, Possible, Refused } from '../../../explorer/api.ts'
@@ -46,12 +46,12 @@ export function Choices({ answer, isStale, seen, onChoose }: Properties): JSX.El
   )
 }
 
-/** Of those who take these steps, which is one. */
+/** Returns the name of the process that a group of steps belongs to. */
 function nameOf([first]: readonly Possible[]): string {
   return first?.who ?? ''
 }
 
-/** The steps that keys 1 to 9 take, as they are listed. */
+/** Returns the steps bound to the keys 1 to 9, in display order. */
 export function keyed(possible: readonly Possible[]): readonly Possible[] {
   return byProcess(possible)
     .flatMap(({ members }) => members)
@@ -61,7 +61,7 @@ export function keyed(possible: readonly Possible[]): readonly Possible[] {
 
 interface ChoiceProperties {
   readonly one: Possible
-  /** The key that takes it. */
+  /** The step's shortcut key, if any. */
   readonly number: number | null
   readonly isSeen: boolean
   readonly onChoose: (choice: number) => void
@@ -93,7 +93,7 @@ function Choice({ one: { choice, step, messages, isOutside, isIdle }, number, is
   )
 }
 
-/** Who takes the step is the heading above. */
+/** Returns a step's text without its process, which the heading already shows. */
 function didText(words: readonly Phrase[]): string {
   const text = words.flatMap(({ text: one, is }) => (is === 'who' ? [] : [one])).join('')
   return text.replace(/^:? /, '')

@@ -1,4 +1,4 @@
-/** Back and forth along the path, and where it begins. */
+/** Controls for moving along the path and choosing an initial state. */
 import type { JSX } from 'preact'
 import { useKeys } from '../use-keys.ts'
 import { stepButtons, stepKeys, WalkButtons } from '../walk-buttons.tsx'

@@ -1,4 +1,4 @@
-/** The explorer: the path at the left, the next steps in the middle, and the state at the right. */
+/** The explorer's page: the path on the left, the next steps in the middle and the state on the right. */
 import type { JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
 import type { ChoicesAnswer, ExplorerDocument, LassoPath, PathAnswer } from '../../../explorer/api.ts'
@@ -26,7 +26,7 @@ export function Explorer({ document }: { readonly document: ExplorerDocument }):
   const { route, choices, drawn, notice, goTo, change } = explored
   const next = [{ what: 'Come back to this state', command: `${command} --at '${writeRoute(route).slice(1)}'` }]
   const here = route.path.slice(0, route.at + 1)
-  // Until the server answers, the steps and the verdict are those of the place that was left.
+  // Until the server responds, the steps and verdict belong to the previous state.
   const isStale = choices !== null && choices.from.join('.') !== here.join('.')
   const { tone, ...answer } = verdictOf(useLasting(isStale) ? null : (choices?.answer ?? null))
   const opening: Opening = { what: `explorer: ${about}`, bugs: [], ...answer, about: [], step: 0, next }
@@ -65,7 +65,7 @@ export function Explorer({ document }: { readonly document: ExplorerDocument }):
   )
 }
 
-/** Before the first answer. */
+/** The placeholder shown before the first response. */
 const nothing: PathAnswer['view'] = {
   kind: 'trace',
   lanes: [],
@@ -89,7 +89,7 @@ function verdictOf(answer: ChoicesAnswer | null): Pick<ReportHeader, 'tone'> & P
   return { tone: 'bad', headline: first.message, rule: { name: first.property, text: `is violated ${first.when}${more}` } }
 }
 
-/** Says so where the path is back where it was before. */
+/** A notice shown when the path ends in a loop. */
 function CameBack({ lasso, at }: { readonly lasso: LassoPath | null; readonly at: number }): JSX.Element {
   return (
     <p role="status" aria-label="loop" class="came-back">
@@ -105,7 +105,7 @@ function CameBack({ lasso, at }: { readonly lasso: LassoPath | null; readonly at
 
 interface PlacesProperties {
   readonly view: PathAnswer['view']
-  /** The state that is looked at. */
+  /** The index of the selected state. */
   readonly at: number
   readonly isAtEnd: boolean
   readonly lasso: LassoPath | null

@@ -1,4 +1,4 @@
-/** What can happen, and what cannot, by who would do it. */
+/** Groups enabled steps by process and disabled actions by guard. */
 import { groupsOf } from '../../../../core/groups.ts'
 import type { Possible, Refused } from '../../../explorer/api.ts'
 
@@ -7,14 +7,14 @@ export interface Group<T> {
   readonly members: readonly T[]
 }
 
-/** By process, the environment last; the order is kept otherwise. */
+/** Groups by process number, with the environment last. Keeps the order within each group. */
 export function byProcess<T extends Pick<Possible, 'process'>>(all: readonly T[]): readonly Group<T>[] {
   return [...groupsOf(all, (one) => one.process)]
     .map(([process, members]) => ({ process, members }))
     .sort((a, b) => (a.process ?? Number.POSITIVE_INFINITY) - (b.process ?? Number.POSITIVE_INFINITY))
 }
 
-/** Instances of one action that one guard refuses: its text need be read only once. */
+/** The instances of an action that the same guard disables. */
 export interface GuardGroup extends Pick<Refused, 'by' | 'source' | 'also'> {
   readonly action: string
   readonly instances: readonly Refused[]

@@ -1,13 +1,12 @@
 /**
- * What has been walked as a tree that branches where the paths part. At each parting one way goes on in the same line, which is the
- * present path wherever it leads, and the others hang below the place; so the picture is no deeper than it has to be. Long pieces without
- * a parting stand together.
+ * Arranges the visited paths as a tree. At each fork one branch, preferably the current path, continues at the same indentation and the
+ * others are nested, which keeps the tree shallow. Long runs without a fork are collapsed.
  */
 import { groupsOf } from '../../../../core/groups.ts'
 import type { Path } from '../../../explorer/api.ts'
 import type { Route } from './route.ts'
 
-/** A place on a path: the first `length` numbers of it. */
+/** A tree node, identified by the first `length` elements of the path `along`. */
 export interface TreePlace {
   readonly along: Path
   readonly length: number
@@ -17,26 +16,26 @@ export type Line =
   | {
       readonly kind: 'place'
       readonly place: TreePlace
-      /** Whether it is the one that is looked at. */
+      /** True for the selected state. */
       readonly isHere: boolean
-      /** The branch whose end it is; null: none, or that of the present path. */
+      /** The branch that ends here, unless it is the current path. */
       readonly end: Path | null
-      /** The other ways that were taken from here. */
+      /** The other branches that fork here. */
       readonly ways: readonly PathBranch[]
     }
   | { readonly kind: 'run'; readonly places: readonly TreePlace[] }
 
-/** Lines from top to bottom. */
+/** The lines of a branch, from top to bottom. */
 export type PathBranch = readonly Line[]
 
 export interface PathTree {
-  /** The present path. */
+  /** The current path. */
   readonly path: PathBranch
-  /** What began in other initial states. */
+  /** The branches that start in other initial states. */
   readonly elsewhere: readonly PathBranch[]
 }
 
-/** Fewer steps are quicker to read than to open. */
+/** The minimum length of a collapsed run. */
 const runMin = 3
 
 export function pathTree({ path, at, branches }: Route): PathTree {
@@ -47,12 +46,12 @@ export function pathTree({ path, at, branches }: Route): PathTree {
   }
 }
 
-/** The path to a place. */
+/** Returns the path to a node. */
 export function pathOf({ along, length }: TreePlace): Path {
   return along.slice(0, length)
 }
 
-/** @param paths those that begin alike, for `from` numbers; the first one goes on in this limb */
+/** Builds the lines for `paths`, which share their first `from` elements. The first path continues in this branch. */
 function limbOf(paths: readonly Path[], from: number, isHere: (place: TreePlace) => boolean, present: Path): PathBranch {
   const lines: Line[] = []
   let gathered: TreePlace[] = []
@@ -83,7 +82,7 @@ function limbOf(paths: readonly Path[], from: number, isHere: (place: TreePlace)
   return lines
 }
 
-/** Groups paths by their number at a place: that of the first path first, the others in the model's order. */
+/** Groups paths by their element at `index`. The first path's group comes first, and the others follow in the model's order. */
 function parted(paths: readonly Path[], place: number): readonly (readonly Path[])[] {
   const [first = [], ...others] = groupsOf(paths, (path) => path[place] ?? 0).values()
   return [first, ...others.sort((a, b) => (a[0]?.[place] ?? 0) - (b[0]?.[place] ?? 0))]

@@ -1,22 +1,22 @@
 /**
- * Where somebody is in the explorer, and where they have been: the path, the state of it that is looked at, and the ends of the other
- * branches. All of it is in the hash of the URL, so that a link shows the same, also after the server was started again.
+ * The explorer's navigation state: the current path, the selected state and the other visited branches. It is stored in the URL's hash, so
+ * that a link survives a restart of the server.
  */
 import type { Path } from '../../../explorer/api.ts'
 
 export interface Route {
-  /** The number of the initial state, then of each choice. Never empty. */
+  /** The index of the initial state, then of each transition. Never empty. */
   readonly path: Path
-  /** The state that is looked at: 0 is the initial one. */
+  /** The index of the selected state. 0 is the initial state. */
   readonly at: number
-  /** Other paths; none of them, nor the path, is the beginning of another. */
+  /** The other visited paths. None is a prefix of another, or of `path`. */
   readonly branches: readonly Path[]
 }
 
-/** So many branches are remembered; the oldest is forgotten first. */
+/** The maximum number of branches. The oldest are dropped first. */
 export const branchesMax = 100
 
-/** `#path=0.2.1&at=1&branches=1:4.0`; what is missing or makes no sense is left as at the start. */
+/** Parses a hash such as `#path=0.2.1&at=1&branches=1:4.0`. Missing or invalid parts get their defaults. */
 export function readRoute(hash: string): Route {
   const given = new URLSearchParams(hash.replace(/^#/, ''))
   const path = numbers(given.get('path') ?? '') ?? [0]
@@ -30,7 +30,7 @@ export function readRoute(hash: string): Route {
   return { path, at: Number.isInteger(at) && at >= 0 && at < path.length ? at : path.length - 1, branches: tips(branches, path) }
 }
 
-/** @param digest the beginning of the digest of the state that is looked at, by which a link notices that it leads elsewhere now */
+/** @param digest the digest of the selected state, used to detect that a link is stale */
 export function writeRoute({ path, at, branches }: Route, digest = ''): string {
   const others = branches.map((branch) => {
     const shared = sharedLength(branch, path)
@@ -45,35 +45,34 @@ export function writeRoute({ path, at, branches }: Route, digest = ''): string {
   return `#${parts.join('&')}`
 }
 
-/** The digest that a link was made with, if it has one. */
+/** Returns the state digest in a hash, or null. */
 export function readDigest(hash: string): string | null {
   return new URLSearchParams(hash.replace(/^#/, '')).get('state')
 }
 
-/** Looks at another state of the path. */
+/** Selects another state of the current path. */
 export function movedTo(route: Route, at: number): Route {
   return { ...route, at: Math.max(0, Math.min(route.path.length - 1, at)) }
 }
 
-/** Goes to the end of a path, which may lie on the one that is there, or on a branch; what is left is remembered as a branch. */
+/** Selects the end of `path`, reusing a visited path that extends it. The previous path becomes a branch if it diverges. */
 export function wentTo(route: Route, path: Path): Route {
   const known = [route.path, ...route.branches].find((other) => isBeginning(path, other)) ?? path
   return { path: known, at: path.length - 1, branches: tips([...route.branches, route.path], known) }
 }
 
-/** Leaves a branch out. */
 export function forgotten(route: Route, branch: Path): Route {
   return { ...route, branches: route.branches.filter((other) => other !== branch) }
 }
 
-/** How many choices two paths begin with alike. */
+/** Returns the length of the common prefix of two paths. */
 export function sharedLength(a: Path, b: Path): number {
   let shared = 0
   while (shared < a.length && shared < b.length && a[shared] === b[shared]) shared++
   return shared
 }
 
-/** What is no beginning of another one, without doubles, in order. */
+/** Removes duplicates and prefixes of other paths, keeping the order. */
 function tips(branches: readonly Path[], path: Path): readonly Path[] {
   const kept: Path[] = []
   for (const branch of branches.toReversed()) if (![path, ...kept].some((other) => isBeginning(branch, other))) kept.unshift(branch)

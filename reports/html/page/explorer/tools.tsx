@@ -1,4 +1,4 @@
-/** Ways to get further than one step at a time, and to keep the path. */
+/** The explorer's toolbar: search, random walk and saving the path. */
 import type { JSX } from 'preact'
 import { useRef, useState } from 'preact/hooks'
 import type { Path, SearchAnswer, WalkAnswer } from '../../../explorer/api.ts'
@@ -8,11 +8,11 @@ import { ask, isRefusal } from './ask.ts'
 
 interface Properties {
   readonly model: string
-  /** Of a predicate. */
+  /** An example predicate. */
   readonly example: string
-  /** The path up to the state that is looked at. */
+  /** The path up to the selected state. */
   readonly from: Path
-  /** The steps before what may be repeated forever from here; null: it has not come back to where it was. */
+  /** The number of steps before the cycle, or null if the path does not end in one. */
   readonly loop: number | null
   readonly seen: ReadonlySet<string>
   readonly goTo: (path: Path) => void
@@ -26,7 +26,7 @@ export function Tools({ model, example, from, loop, seen, goTo }: Properties): J
   const [predicate, setPredicate] = useState('')
   const field = useRef<HTMLInputElement>(null)
 
-  /** One at a time; what a question comes to is said. */
+  /** Runs one request at a time, and shows its result in the status line. */
   const asking = async (question: (signal: AbortSignal) => Promise<string | { readonly error: string }>): Promise<void> => {
     if (stop !== null) return
     const controller = new AbortController()

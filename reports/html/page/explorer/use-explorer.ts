@@ -1,4 +1,4 @@
-/** Where somebody is in the explorer, and what the server says of it. */
+/** The explorer's client state: the route and the server's responses for it. */
 import { useCallback, useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { ChoicesAnswer, Path, PathAnswer } from '../../../explorer/api.ts'
 import { setHash } from '../hash.ts'
@@ -7,14 +7,14 @@ import { movedTo, type Route, readDigest, readRoute, wentTo, writeRoute } from '
 
 export interface Explored {
   readonly route: Route
-  /** The path as it was answered last; null before the first answer. */
+  /** The latest path response, or null before the first. */
   readonly drawn: PathAnswer | null
-  /** What can happen at the end of `from`; null where nothing is known. */
+  /** The latest choices response and the path it belongs to, or null. */
   readonly choices: { readonly from: Path; readonly answer: ChoicesAnswer } | null
-  /** What went wrong, or has to be said; empty: nothing. */
+  /** An error or notice to show. Empty if there is none. */
   readonly notice: string
   readonly say: (notice: string) => void
-  /** Digests of the states that were seen since the page was opened. */
+  /** The digests of the states visited since the page was opened. */
   readonly seen: ReadonlySet<string>
   readonly moveTo: (at: number) => void
   readonly goTo: (path: Path) => void
@@ -26,7 +26,7 @@ export function useExplorer(): Explored {
   const [drawn, setDrawn] = useState<PathAnswer | null>(null)
   const [choices, setChoices] = useState<Explored['choices']>(null)
   const [notice, say] = useState('')
-  // A search that was asked for in one place may be answered in another.
+  // The route may change while a search is in flight, so callbacks read it from a ref.
   const current = useRef(route)
   current.current = route
   const seen = useRef<Set<string>>(new Set())
@@ -66,14 +66,14 @@ export function useExplorer(): Explored {
     void ask('choices', { path: from }, stop.signal).then((answer) => {
       if (stop.signal.aborted) return
       if (isRefusal(answer)) say(answer.error)
-      // What could happen somewhere else is of no use here.
+      // On an error, drop the previous state's choices.
       setChoices(isRefusal(answer) ? null : { from, answer })
     })
     return () => stop.abort()
   }, [from.join('.')])
-  // At once: a moment later, the URL may be that of the next place already.
+  // Use a layout effect: by the time a normal effect runs, the URL may belong to the next route.
   useLayoutEffect(() => {
-    // Where the answer is of another path, the digest is that of another state.
+    // A response for another path has the wrong digests.
     if (drawn === null || drawn.path.join('.') !== path) return
     const digest = drawn.digests[route.at] ?? ''
     if (promised.current !== null && promised.current !== digest)

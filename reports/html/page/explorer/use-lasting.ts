@@ -1,9 +1,9 @@
 import { useEffect, useState } from 'preact/hooks'
 
-/** Shorter than a reader takes to read anything, and longer than most answers take. */
+/** Longer than most responses take, but too short for a user to read stale content. */
 const momentMs = 150
 
-/** Whether something has been so for more than a moment: showing it at once would make the page flicker. */
+/** Returns true once `condition` has held for `delayMs`, which avoids flicker. */
 export function useLasting(isSo: boolean): boolean {
   const [hasLasted, setHasLasted] = useState(false)
   useEffect(() => {

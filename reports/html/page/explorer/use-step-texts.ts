@@ -1,4 +1,4 @@
-/** What the steps of the paths in the tree are, as far as it is known: of what has been drawn, and of what a link brought, once asked. */
+/** Caches the step descriptions for the branch tree, and fetches those of branches restored from a link. */
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import type { Path, PathAnswer } from '../../../explorer/api.ts'
 import { ask, isRefusal } from './ask.ts'
@@ -11,7 +11,7 @@ interface Told {
   readonly texts: readonly string[]
 }
 
-/** The text of the step that leads to a place; null: not known, or not yet. */
+/** Returns a lookup of the step that leads to a tree node. It yields null until the text is available. */
 export function useStepTexts(drawn: PathAnswer | null, { path, branches }: Route): (place: TreePlace) => string | null {
   const [known, setKnown] = useState<readonly Told[]>([])
   const asked = useRef<Set<string>>(new Set())
@@ -31,7 +31,7 @@ export function useStepTexts(drawn: PathAnswer | null, { path, branches }: Route
     const stop = new AbortController()
     void ask('path', { path: missing }, stop.signal).then((answer) => {
       if (stop.signal.aborted) return
-      // Asked once, whatever comes of it: the steps have numbers, too.
+      // Do not retry on failure: the tree falls back to showing choice numbers.
       asked.current.add(missing.join('.'))
       if (isRefusal(answer)) setKnown((before) => [...before])
       else keep(answer)
@@ -45,7 +45,7 @@ function toldBy({ path, view }: PathAnswer): Told {
   return { path, texts: view.steps.map(({ words }) => words.map(({ text }) => text).join('')) }
 }
 
-/** By the path that shares most with it. */
+/** Returns the texts from the cached path that shares the longest prefix with `path`. */
 function textsAlong(all: readonly Told[], path: Path): readonly string[] {
   let longest: readonly string[] = []
   for (const told of all) {

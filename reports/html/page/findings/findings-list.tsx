@@ -1,4 +1,4 @@
-/** What was found of a workload with an invariant: each thing in a sentence, with the events that show it. */
+/** The findings tab: each violation of a workload's invariant, with the events that demonstrate it. */
 import type { JSX } from 'preact'
 import type { FindingsView } from '../../document.ts'
 

@@ -1,4 +1,4 @@
-/** A history: its operations as bars, the order that explains them or the one that cannot be placed, and the states in between. */
+/** The history tab: a timeline of operations, with their order, the failing operation and the object's states. */
 import type { JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
 import type { DrawnOperation, HistoryObject, HistoryView, NextCommand, ReportHeader } from '../../document.ts'
@@ -14,7 +14,7 @@ import { usePlace } from '../place.ts'
 import { useKeys } from '../use-keys.ts'
 import { OperationDetails } from './operation-details.tsx'
 
-/** Characters of a label at most. */
+/** The maximum length of a bar's label. */
 const labelMax = 44
 
 interface Properties {
@@ -65,14 +65,14 @@ export function HistoryPage({ view, header }: Properties): JSX.Element {
   )
 }
 
-/** What is looked at where nothing is chosen. */
+/** Returns the ID of the operation to select by default. */
 function firstOf({ failing, operations }: HistoryObject): number | null {
   return failing ?? operations.find(({ isCore }) => isCore)?.id ?? operations[0]?.id ?? null
 }
 
 interface ObjectProperties {
   readonly object: HistoryObject
-  /** Of the file of a picture. */
+  /** The file name of an exported image. */
   readonly name: string
   readonly title: string
   readonly chosen: number | null
@@ -92,7 +92,7 @@ function ObjectPicture({ object, name, title, chosen: asked, onChoose, next: com
   const { chosen, at } = choice
   const inOrder = (by: 1 | -1): void => {
     const own = chosen === null ? undefined : position.get(chosen)
-    // From one that has no place to the end of the order, which it cannot follow.
+    // From an operation outside the order, jump to the order's last entry.
     const next = order?.places[own === undefined ? (order?.places.length ?? 0) - 1 : own + by]
     if (next !== undefined) onChoose(next.id)
   }
@@ -180,7 +180,7 @@ interface LegendProperties {
   readonly layout: BarLayout
 }
 
-/** Only of what there is to see. */
+/** Explains the symbols that occur in this timeline. */
 function Legend({ object: { order, failing, gap, operations }, layout }: LegendProperties): JSX.Element {
   const entries: readonly (readonly [isThere: boolean, sign: string, text: string])[] = [
     [order !== null, 'point', orderText(order, layout)],
@@ -216,7 +216,7 @@ function orderText(order: HistoryObject['order'], { isInTime }: BarLayout): stri
   return isInTime ? what : `${what}; it need not agree with time`
 }
 
-/** `write 3 had returned 2 ms before read → 1 was called` */
+/** Returns text such as `write 3 had returned 2 ms before read → 1 was called`. */
 function gapText(operations: readonly DrawnOperation[], { before, after }: NonNullable<HistoryObject['gap']>): string {
   const [first, second] = [before, after].map((id) => operations.find((one) => one.id === id))
   if (first === undefined || second === undefined) return 'one had returned before the other was called'

@@ -1,4 +1,4 @@
-/** What is known of an operation: who, when, where in the order, and the states before and after it. */
+/** The details panel of an operation: its process, times, position in the order and surrounding states. */
 import type { JSX } from 'preact'
 import type { DrawnOperation, HistoryObject, OrderPlace } from '../../document.ts'
 import { timeText } from '../bars/text.ts'
@@ -6,7 +6,7 @@ import { timeText } from '../bars/text.ts'
 interface Properties {
   readonly operation: DrawnOperation
   readonly object: HistoryObject
-  /** Null: it is not in the order. */
+  /** Null if the operation is not in the order. */
   readonly place: OrderPlace | null
 }
 
@@ -57,7 +57,7 @@ export function OperationDetails({ operation, object, place }: Properties): JSX.
   )
 }
 
-/** Not every level is about an order. */
+/** Some consistency levels have no order to place an operation in. */
 function failingWords(order: HistoryObject['order']): string {
   return order === null ? 'cannot be explained' : 'cannot be placed'
 }

@@ -1,13 +1,13 @@
-/** A picture on its own: SVG that needs nothing of the page, and PNG drawn from it. */
+/** Exports a picture as a standalone SVG, or as a PNG rendered from it. */
 import { type JSX, render } from 'preact'
 import { wrapped } from '../bars/text.ts'
 import { titleHeightMax } from './png-size.ts'
 
 export interface Picture {
   readonly title: string
-  /** A class: of the page's style the rules that name it are taken along. */
+  /** A CSS class. The page's rules that mention it are embedded in the SVG. */
   readonly style: string
-  /** An `svg` of this size, in pixels. */
+  /** An `svg` element of `width` by `height` pixels. */
   readonly content: JSX.Element
   readonly width: number
   readonly height: number
@@ -22,12 +22,12 @@ export interface SvgPicture {
 const margin = 12
 const lineHeight = 20
 const linesMax = 3
-/** Its font is wider than that which text is measured by. */
+/** Shrinks the wrapping width, because the title's font is wider than the one that text is measured in. */
 const titleRoom = 0.88
-/** Narrower ones have no room for a title. */
+/** The minimum width, so that the title fits. */
 const widthMin = 480
 
-/** With its title on top, and with the colours that the page has at the moment, so that it looks the same elsewhere. */
+/** Serializes a picture with its title. CSS variables are replaced by their current colours. */
 export function svgOf({ title, style, content, width, height }: Picture): SvgPicture {
   const place = document.createElement('div')
   const wide = Math.max(widthMin, Math.ceil(width))
@@ -50,7 +50,7 @@ export function svgOf({ title, style, content, width, height }: Picture): SvgPic
   )
   const svg = place.firstElementChild
   if (!(svg instanceof SVGElement)) throw new Error('the picture is not there')
-  // Said in the text, too, for programs that read it as a file.
+  // Declare the namespace for programs that read the file.
   svg.setAttribute('xmlns', 'http://www.w3.org/2000/svg')
   const text = inXml(new XMLSerializer().serializeToString(svg))
   render(null, place)
@@ -72,13 +72,13 @@ export async function pngOf({ text, width, height }: SvgPicture, scale: number):
   })
 }
 
-/** The rules of the page's own style that name a class. */
+/** Returns the page's CSS rules that mention a class. */
 function rulesOf(name: string): string {
   const rules = [...document.styleSheets].flatMap(({ cssRules }) => [...cssRules])
   return rules.flatMap((rule) => (rule instanceof CSSStyleRule && rule.selectorText.includes(`.${name}`) ? [rule.cssText] : [])).join(' ')
 }
 
-/** What a variable of the style is at the moment, dark or light. */
+/** Resolves a CSS colour variable in the current theme. */
 function colour(variable: string): string {
   const probe = document.createElement('span')
   probe.style.color = `var(${variable})`
@@ -88,7 +88,7 @@ function colour(variable: string): string {
   return color
 }
 
-/** XML has no place for some characters, not even as numbers. */
+/** Replaces the characters that XML forbids, even as character references. */
 function inXml(text: string): string {
   return text.replace(/[^\t\n\r\u0020-\uD7FF\uE000-\uFFFD\u{10000}-\u{10FFFF}]/gu, '\uFFFD')
 }

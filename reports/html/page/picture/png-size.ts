@@ -1,11 +1,11 @@
-/** How large a picture of pixels can be: browsers draw none that are larger. */
+/** Size limits for PNG export, imposed by browsers' canvases. */
 
 const sideMax = 16_000
 const areaMax = 60_000_000
-/** So that it can be looked at closely. */
+/** Export at up to double resolution. */
 const scaleMax = 2
 
-/** Of the lines above a picture that is saved, at most. */
+/** The maximum height of an exported image's title. */
 export const titleHeightMax = 74
 
 interface Size {
@@ -13,18 +13,18 @@ interface Size {
   readonly height: number
 }
 
-/** By how much a picture is enlarged, at least 1; null: it is too large to be drawn. */
+/** Returns the scale factor for a PNG, at least 1, or null if the picture is too large. */
 export function pngScale({ width, height }: Size): number | null {
   const scale = Math.min(scaleMax, sideMax / width, sideMax / height, Math.sqrt(areaMax / (width * height)))
   return scale < 1 ? null : scale
 }
 
-/** How high a picture of some width can be at most, below its title. */
+/** Returns the maximum height of a picture of this width, excluding its title. */
 export function pngHeight(width: number): number {
   return Math.floor(Math.min(sideMax, areaMax / width)) - titleHeightMax
 }
 
-/** The largest part of a picture that can be drawn, with its title: less of its width before less of its height. */
+/** Returns the largest exportable size within a picture, giving up width before height. */
 export function pngPart({ width, height }: Size): Size {
   const high = Math.min(height, sideMax - titleHeightMax)
   const wide = Math.floor(Math.min(width, sideMax, areaMax / (high + titleHeightMax)))

@@ -1,28 +1,28 @@
-/** Buttons that save a picture: as SVG, and as PNG where browsers can draw one so large. */
+/** Buttons that export a picture as SVG, or as PNG if it is small enough. */
 import type { ComponentChildren, JSX } from 'preact'
 import { useId, useState } from 'preact/hooks'
 import { save } from '../save.ts'
 import { pngOf, svgOf } from './picture.tsx'
 import { pngScale, titleHeightMax } from './png-size.ts'
 
-/** A picture of all that there is to see, or of a part of it. */
+/** An exportable rendering of a picture or of part of it. */
 export interface Drawing {
   readonly width: number
   readonly height: number
-  /** What of it: `steps 12 to 600, around the one that is looked at`; null: all. */
+  /** Describes the part that is drawn, or null for the whole picture. */
   readonly part: string | null
   readonly draw: () => JSX.Element
 }
 
 interface Properties {
-  /** Of the file, without its ending. */
+  /** The file name, without an extension. */
   readonly name: string
   readonly title: string
-  /** The class whose rules of style it needs. */
+  /** The CSS class whose rules the picture needs. */
   readonly style: string
-  /** From the largest to the smallest. */
+  /** Alternatives, largest first. SVG export uses the first, and PNG export the first that fits. */
   readonly drawings: readonly [Drawing, ...Drawing[]]
-  /** More buttons. */
+  /** Additional buttons. */
   readonly children?: ComponentChildren
 }
 
@@ -69,7 +69,7 @@ export function SavePicture({ name, title, style, drawings, children }: Properti
   )
 }
 
-/** A name that every system takes. */
+/** Converts text to a portable file name. */
 export function fileName(text: string): string {
   return text.replace(/[^\w-]+/g, '-').slice(0, 60) || 'picture'
 }

@@ -1,4 +1,4 @@
-/** A model's trace beside what a real system made of it. */
+/** The replay tab: each step of a trace, with the model's and the real system's outcomes. */
 import type { JSX } from 'preact'
 import type { NextCommand, ReplayRow, ReplayView } from '../../document.ts'
 import { NextCommands } from '../command.tsx'
@@ -6,7 +6,7 @@ import { Scrolled } from '../scrolled.tsx'
 
 interface Properties {
   readonly view: ReplayView
-  /** Shows the state of the model after a step. */
+  /** Opens the trace tab at a step. */
   readonly onStep: (step: number) => void
   readonly next: readonly NextCommand[]
 }

@@ -1,4 +1,4 @@
-/** A judged table: its words, each of which leads to the report of the trace that shows it. */
+/** A table of verdicts, in which each cell with a trace links to its report. */
 import type { JSX } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import type { TableDocument, WordCell } from '../../document.ts'
@@ -36,7 +36,7 @@ export function Table({ document: table }: { readonly document: TableDocument })
 function Words({ table }: { readonly table: TableDocument }): JSX.Element {
   const { title, about, source, rows, columns, words, cells, cost, next } = table
   const names = columns.map(({ name }) => name)
-  // What there is less of stands side by side.
+  // Put the shorter dimension across the page.
   const isTurned = rows.length < columns.length
   const [down, across] = isTurned ? [names, rows] : [rows, names]
   const indexOf = (one: string, other: string): number =>

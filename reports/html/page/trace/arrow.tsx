@@ -1,4 +1,4 @@
-/** A message, from where it is sent to where it arrives, is lost, or still is. */
+/** Draws a message as an arrow. Lost and in-flight messages end between the lanes. */
 import type { JSX } from 'preact'
 import type { TraceMessage } from '../../document.ts'
 import { laneX, type Scale } from './scale.ts'
@@ -7,12 +7,12 @@ interface Properties {
   readonly message: TraceMessage
   readonly scale: Scale
   readonly y: (step: number) => number
-  /** Half the width of what stands on a lane at a step. */
+  /** Returns the half-width of the marker on a lane at a step. */
   readonly reach: (lane: number, step: number) => number
-  /** Whether it starts where its step is drawn. */
+  /** True if the sender's lane is the one that takes the sending step. */
   readonly isOwn: boolean
   readonly step: number
-  /** What it ends with. */
+  /** The URL of the arrowhead marker. */
   readonly head: string
 }
 
@@ -26,12 +26,12 @@ export function Arrow({ message, scale, y, reach, isOwn, step, head }: Propertie
   const y2 = ended === null ? y1 : y(ended)
   const isNow = sent === step || ended === step
   const kind = isLost ? 'lost' : ended === null ? 'waiting' : 'delivered'
-  // A message to oneself leaves its lane and comes back.
+  // A message to its own sender is drawn as a loop.
   const bow = gap * 0.4
   const path = way === 0 ? `M${x1},${y1} C${x1 + bow},${y1} ${x1 + bow},${y2} ${x2},${y2}` : `M${x1},${y1} L${x2},${y2}`
   const isWhole = kind === 'delivered'
   const [endX, endY] = isWhole ? [x2, y2] : way === 0 ? [x1 + bow, (y1 + y2) / 2] : stop(isLost)
-  // What has not arrived ends between lanes: soon where it is on its way, and shortly before its receiver where it is lost.
+  // An in-flight message ends just after its sender, and a lost one just before its receiver.
   function stop(isNear: boolean): [number, number] {
     const short = Math.min(0.5, Math.min(18, gap * 0.4) / Math.abs(x2 - x1))
     const part = isNear ? 1 - short : short

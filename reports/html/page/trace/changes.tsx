@@ -1,4 +1,4 @@
-/** What a step changed, the messages that it sent and received, and what it violated. */
+/** Lists a step's violations, messages and state changes. */
 import type { JSX } from 'preact'
 import type { ChangeText } from '../../../../traces/drawing/phrases.ts'
 import type { PropertyStrip, TraceView } from '../../document.ts'

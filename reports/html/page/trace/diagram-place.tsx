@@ -1,4 +1,4 @@
-/** A diagram in a place that scrolls: only what is near is drawn, and the step that is looked at is kept in sight. */
+/** The scrollable container of the diagram. It renders only nearby rows and keeps the selected step visible. */
 import type { JSX, RefObject } from 'preact'
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { useVisibleRows, type VisibleRows } from '../use-visible-rows.ts'
@@ -31,7 +31,7 @@ interface Properties {
   readonly step: number
   readonly compared?: number | null
   readonly onStep: (step: number) => void
-  /** It is on paper, too. */
+  /** Whether to include this container when printing. */
   readonly isPrinted?: boolean
 }
 
@@ -47,8 +47,9 @@ export function DiagramPlace({ diagram, view, label, step, compared = null, onSt
 }
 
 /**
- * Keeps a row in sight.
- * @param list looked at anew when it is another one
+ * Scrolls a row into view.
+ *
+ * @param list an extra dependency: a change of its identity scrolls again
  */
 function useScrollToRow(box: RefObject<HTMLElement | null>, row: number, rowHeight: number, list: unknown): void {
   useEffect(() => {
@@ -60,7 +61,7 @@ function useScrollToRow(box: RefObject<HTMLElement | null>, row: number, rowHeig
   }, [box, row, rowHeight, list])
 }
 
-/** How wide a place is, in pixels, without its border and scroll bar; 0 before it is there. */
+/** Returns an element's inner width in pixels, or 0 before it is mounted. */
 function useWidth(place: RefObject<HTMLElement | null>): number {
   const [width, setWidth] = useState(0)
   useLayoutEffect(() => {

@@ -1,6 +1,6 @@
 /**
- * The space-time diagram: a lane for everyone who takes part, time downwards, an arrow from where a message is sent to where it arrives (Lamport, Time,
- * Clocks and the Ordering of Events, CACM 1978, figure 1). A lane is broad while it is something else than at first, such as a leader.
+ * The space-time diagram: one lane per process, time running down, and an arrow per message (Lamport, Time, Clocks, and the Ordering of
+ * Events, CACM 1978, figure 1). A lane is drawn wide while its status, such as leader, differs from its initial one.
  */
 import type { JSX } from 'preact'
 import { useId } from 'preact/hooks'
@@ -13,17 +13,17 @@ import { type Row, rowIndex } from './rows.ts'
 import { endHeight, endTexts, heightOf, laneX, letterWidth, type Pictured, type Scale, top, wordWidth } from './scale.ts'
 
 export const headHeight: number = top - 6
-/** Of a letter that is set bold. */
+/** The approximate width of a bold character. */
 const boldWidth = 7.9
 
 interface Properties {
   readonly view: Pictured
   readonly rows: readonly Row[]
   readonly scale: Scale
-  /** The state that is looked at. */
+  /** The index of the selected state. */
   readonly step: number
   readonly compared: number | null
-  /** Which rows are drawn; what is outside is as high all the same, unless the picture is cut. */
+  /** The inclusive range of rows to draw. The other rows still take up space unless `isCut` is set. */
   readonly from: number
   readonly to: number
   readonly isCut?: boolean
@@ -31,7 +31,7 @@ interface Properties {
   readonly onOpen?: (first: number) => void
 }
 
-/** The names of the lanes, which stay in sight while the diagram is scrolled. */
+/** The lane names, which stay visible while the diagram scrolls. */
 export function DiagramHead({ lanes, scale }: { readonly lanes: readonly Lane[]; readonly scale: Scale }): JSX.Element {
   const { width } = scale
   return (
@@ -73,12 +73,12 @@ export function Diagram(properties: Properties): JSX.Element {
   const height = top + heightOf(view, rows, scale)
   const y0 = isCut ? top + from * rowHeight : 0
   const drawn = isCut ? heightOf(view, rows, scale, from, to) : height
-  // What is referred to by its id must be in the same picture: another one may not be displayed.
+  // Each SVG needs its own marker and pattern IDs, because another copy may be hidden.
   const id = useId()
   const index = rowIndex(rows)
   const y = (at: number): number => top + (index[at] ?? 0) * rowHeight + rowHeight / 2
   const near = (first: number, last: number): boolean => (index[last] ?? rows.length) >= from && (index[first] ?? 0) <= to
-  // What lanes become, by the step in which they do.
+  // The lanes' status changes, by step.
   const changed = new Map<number, LaneWord[]>()
   for (const [lane, runs] of view.words.entries()) for (const run of runs) pushTo(changed, run.from, { lane, ...run })
   const shifts = callShifts(view.messages, rowHeight)
@@ -161,7 +161,7 @@ export function Diagram(properties: Properties): JSX.Element {
         </g>
       )}
       {endTexts(view).map(({ is, text }, i) => {
-        // What is too long begins at the edge.
+        // Text too long for its column starts at the left edge.
         const x = text.length * boldWidth > width - textX ? 8 : textX
         return (
           <text key={is} class={is} x={x} y={bottom + i * endHeight + 18}>
@@ -174,7 +174,7 @@ export function Diagram(properties: Properties): JSX.Element {
   )
 }
 
-/** How much lower than the first one the other calls of a step are drawn, so that they do not cover each other. */
+/** Returns a vertical offset for each call, so that the calls of one step do not overlap. */
 function callShifts(messages: readonly TraceMessage[], rowHeight: number): ReadonlyMap<string, number> {
   const counts = new Map<number, number>()
   const shifts = new Map<string, number>()
@@ -195,11 +195,11 @@ interface PlacedProperties {
   readonly view: Pictured
   readonly scale: Scale
   readonly y: (step: number) => number
-  /** Where lanes end. */
+  /** The y coordinate of the bottom of the lanes. */
   readonly end: number
 }
 
-/** While a lane is what it was not at first. */
+/** Draws the wide segments in which a lane's status differs from its initial one. */
 function Bands({ view, scale, y, end, near }: PlacedProperties & { readonly near: (first: number, last: number) => boolean }): JSX.Element {
   return (
     <>

@@ -1,4 +1,4 @@
-/** The trace in other forms: a picture, or text for other tools. */
+/** Buttons that export a trace as an image or in formats for other tools. */
 import type { JSX } from 'preact'
 import type { TraceView } from '../../document.ts'
 import { fileName, SavePicture } from '../picture/save-picture.tsx'
@@ -9,9 +9,9 @@ import { drawingsOf } from './whole-diagram.tsx'
 interface Properties {
   readonly view: TraceView
   readonly drawn: Pictured
-  /** What the report is about. */
+  /** The base name of exported files. */
   readonly name: string
-  /** Of the picture. */
+  /** The title of an exported image. */
   readonly title: string
   readonly step: number
 }

@@ -1,8 +1,8 @@
-/** Words and changes of a step as far as there is room for them: all of it is a click away. */
+/** Fits a step's description and changes into a row of the diagram. */
 import { clip, textWidth } from '../../../../core/text/characters.ts'
 import type { ChangeText, Phrase } from '../../../../traces/drawing/phrases.ts'
 
-/** Lines of so many letters. What may be left out is, before anything is cut. */
+/** Wraps phrases into at most `linesMax` lines of `letters` columns. Drops the asides first if they exceed one line. */
 export function fittedWords(words: readonly Phrase[], letters: number, linesMax: number): readonly (readonly Phrase[])[] {
   const width = (phrases: readonly Phrase[]): number => phrases.reduce((sum, { text }) => sum + textWidth(text), 0)
   const kept = width(words) <= letters ? words : words.filter(({ is }) => is !== 'aside')
@@ -27,10 +27,10 @@ export function fittedWords(words: readonly Phrase[], letters: number, linesMax:
   return lines
 }
 
-/** Of a value that stands in a line with others. */
+/** The maximum width of a path or value in a list of changes. */
 const valueMax = 34
 
-/** The first changes, and how many there are besides. */
+/** Returns the leading changes that fit in `letters` columns, and the number omitted. */
 export function fittedChanges(
   changes: readonly ChangeText[],
   letters: number,
@@ -40,7 +40,7 @@ export function fittedChanges(
   for (const { path, before, after } of changes) {
     const change = { path: clip(path, valueMax), before: before && clip(before, valueMax), after: after && clip(after, valueMax) }
     used += textWidth(`${change.path} ${change.before ?? ''} → ${change.after ?? ''}  `)
-    // Room to say that there are more.
+    // Reserve room for the count of omitted changes.
     if (used > letters - (shown.length + 1 === changes.length ? 0 : 7) && shown.length > 0) break
     shown.push(change)
   }

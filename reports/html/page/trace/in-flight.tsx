@@ -1,9 +1,8 @@
-/** Messages that were sent and have neither arrived nor been lost, at a step. */
+/** Lists the messages in flight after a step. */
 import type { JSX } from 'preact'
 import { kindOf } from '../../../../traces/drawing/literal.ts'
 import type { TraceView } from '../../document.ts'
 
-/** So many are listed. */
 const listedMax = 12
 
 export function InFlight({

@@ -1,4 +1,4 @@
-/** The state with a column for each lane: what is wrong in a distributed system is seen across its nodes. */
+/** Shows the state as tables with a column per process, for comparison across nodes. */
 import type { JSX } from 'preact'
 import type { Json } from '../../../../core/json.ts'
 import {
@@ -25,7 +25,7 @@ interface Properties {
 export function LaneTables({ lanes, initial, before, after }: Properties): JSX.Element {
   const tables = laneTables(lanes, [initial, before, after])
   const owned = new Set(lanes.flatMap(({ slots }) => slots))
-  // What a network holds are messages, which the diagram shows.
+  // Skip network slots, whose messages the diagram already shows.
   const others = Object.keys(after).filter((slot) => !owned.has(slot) && !slot.includes('.'))
   const isStill = (slot: string): boolean => sameValue(after[slot], initial[slot]) && sameValue(after[slot], before[slot])
   const isStillField = (field: LaneField): boolean => isSameField(field, after, initial) && isSameField(field, after, before)
@@ -117,7 +117,7 @@ function SlotList({
   )
 }
 
-/** What was is said where it is short. */
+/** The previous value is shown only up to this length. */
 const beforeMax = 24
 
 function Value({ before, after }: { readonly before: Json | undefined; readonly after: Json | undefined }): JSX.Element {
@@ -144,7 +144,7 @@ function shortText(value: Json | undefined): string {
 
 const [linesMax, lineMax] = [3, 90]
 
-/** A list of records, such as a log, has a line for each. */
+/** Formats a value as lines. A list of records, such as a log, gets one line per entry. */
 function linesOf(value: Json | undefined): readonly string[] {
   const isList = Array.isArray(value) && value.length > 1 && value.every((one) => typeof one === 'object' && one !== null)
   if (!isList) return [cut(shortText(value))]

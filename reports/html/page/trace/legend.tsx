@@ -1,10 +1,10 @@
-/** What the signs of a diagram mean: of those that are in it. */
+/** Explains the symbols that occur in a diagram. */
 import type { JSX } from 'preact'
 import type { Pictured } from './scale.ts'
 
 interface Properties {
   readonly view: Pictured
-  /** Whether the diagram says in words what lanes become. */
+  /** True if the diagram labels status changes itself. */
   readonly hasWords: boolean
 }
 

@@ -1,4 +1,4 @@
-/** A row of a diagram: a sign on the lane of who takes the step, what it is in words, and what it changes. */
+/** One row of the diagram: a marker on the acting lane, the step's description and its changes. */
 import type { JSX } from 'preact'
 import type { WordRun } from '../../../../traces/drawing/lane-state.ts'
 import type { ChangeText, Phrase } from '../../../../traces/drawing/phrases.ts'
@@ -7,25 +7,25 @@ import { fittedChanges, fittedWords } from './fitted.ts'
 import type { Row } from './rows.ts'
 import { laneX, letterWidth, type Pictured, type Scale, top, wordWidth } from './scale.ts'
 
-/** What a lane becomes. */
+/** A lane's status over a range of states. */
 export interface LaneWord extends WordRun {
   readonly lane: number
 }
 
 interface Properties {
   readonly row: Row
-  /** The lanes that become something else here. */
+  /** The status changes in this row. */
   readonly changed: readonly LaneWord[]
   readonly at: number
   readonly view: Pictured
   readonly scale: Scale
-  /** The states in which a property is violated for the first time. */
+  /** The states in which some property is first violated. */
   readonly violated: ReadonlySet<number | null>
   readonly onStep: ((step: number) => void) | undefined
   readonly onOpen: ((first: number) => void) | undefined
 }
 
-/** Of the small letters of changes. */
+/** The width of a character in the list of changes. */
 const codeWidth = 7.2
 
 export function RowPicture({ row, changed, at, view, scale, violated, onStep, onOpen }: Properties): JSX.Element {
@@ -41,7 +41,7 @@ export function RowPicture({ row, changed, at, view, scale, violated, onStep, on
         ? [{ text: `${row.last - row.first + 1} steps by itself: open`, is: 'message' }]
         : (step?.words ?? [])
   const letters = Math.floor((width - textX - 8) / letterWidth)
-  // What may be left out stays where it is all that there is.
+  // The initial row consists of an aside, so it must not be dropped.
   const lines = row.kind === 'start' ? [words] : fittedWords(words, letters, textLines)
   const changes = step?.brief ?? []
   const { shown, more } = fittedChanges(changes, Math.floor((width - textX - 8) / codeWidth))

@@ -1,19 +1,19 @@
-/** Which rows a diagram has: one a step, but long local runs of one node stand together until they are opened. */
+/** Computes the diagram's rows: one per step, with long runs of local steps collapsed. */
 import type { DrawnStep, TraceMessage } from '../../document.ts'
 
 export type Row =
   /** The initial state. */
   | { readonly kind: 'start' }
   | { readonly kind: 'step'; readonly step: number }
-  /** Steps from `first` to `last`, of one node, in which nothing is sent or arrives. */
+  /** Collapsed steps of one process that neither send nor receive. `last` is inclusive. */
   | { readonly kind: 'run'; readonly first: number; readonly last: number; readonly lane: number | null }
 
-/** Runs of fewer steps are quicker to read than to open. */
+/** The minimum length of a collapsed run. */
 const runMin = 4
 
 /**
- * @param opened first steps of runs that are shown step by step
- * @param shown a step that must be seen
+ * @param opened the first steps of the runs that the user has expanded
+ * @param shown a step whose run is always expanded
  */
 export function rowsOf(
   steps: readonly DrawnStep[],
@@ -36,12 +36,12 @@ export function rowsOf(
   return rows
 }
 
-/** One a step, however long they run by themselves: on paper nothing can be opened. */
+/** Returns the rows with nothing collapsed, for printing and export. */
 export function everyRow(steps: readonly DrawnStep[]): readonly Row[] {
   return [{ kind: 'start' }, ...steps.map((_, i): Row => ({ kind: 'step', step: i + 1 }))]
 }
 
-/** The index of the row of each step, 0 being the start. */
+/** Returns the row index of each step. Step 0 is the initial state. */
 export function rowIndex(rows: readonly Row[]): readonly number[] {
   const index: number[] = []
   for (const [i, row] of rows.entries()) {

@@ -1,10 +1,10 @@
-/** Where everything in a diagram is: how far lanes are apart, how high rows are, and where the text begins. */
+/** The geometry of the diagram: lane spacing, row height and text position. */
 import { laneWords, type WordRun } from '../../../../traces/drawing/lane-state.ts'
 import type { TraceView } from '../../document.ts'
 import type { Row } from './rows.ts'
 import { type StateRecord, statesOf } from './states.ts'
 
-/** A path with what its lanes are, from state to state. */
+/** A trace view with the status runs of each lane. */
 export interface Pictured extends Omit<TraceView, 'exports'> {
   readonly words: readonly (readonly WordRun[])[]
 }
@@ -15,33 +15,33 @@ export function pictured(view: Omit<TraceView, 'exports'>, states: readonly Stat
 
 export interface Scale {
   readonly width: number
-  /** Between two lanes. */
+  /** The distance between lanes. */
   readonly gap: number
-  /** Where the first lane has its room. */
+  /** The width of the margin left of the first lane. */
   readonly left: number
   readonly textX: number
   readonly rowHeight: number
-  /** Lines of a row for what a step is, besides that for what it changes. */
+  /** The lines per row for a step's description, excluding its changes. */
   readonly textLines: number
-  /** Whether lanes say in words what they become. */
+  /** True if the lanes are wide enough for status labels. */
   readonly hasWords: boolean
 }
 
 export const top = 36
-/** Of a line below the last row. */
+/** The height of a line below the last row. */
 export const endHeight = 26
-/** Of a letter of the text, about. */
+/** The approximate width of a character of step text. */
 export const letterWidth = 7
-/** Of a letter of a lane's name. */
+/** The approximate width of a character of a lane name. */
 const nameLetterWidth = 7.4
 const [textMin, narrowTextMin] = [330, 180]
-/** In a narrower place, steps have two lines. */
+/** Below this width, step descriptions take two lines. */
 const narrowMax = 480
 
-/** In so much width; a diagram may take more. */
+/** Chooses the geometry for an available width, which the result may exceed. */
 export function scaleOf({ lanes, words, loop, steps }: Pick<Pictured, 'lanes' | 'words' | 'loop' | 'steps'>, width: number): Scale {
   const count = Math.max(1, lanes.length)
-  // The numbers of steps, the sign of a violation, and the arrow back of a loop.
+  // Leave room for step numbers, the violation marker and a lasso's back arrow.
   const left = 32 + 8 * String(steps.length).length + (loop === null ? 0 : 22)
   const longest = Math.max(
     ...words.flat().map(({ word }) => wordWidth(word) + 12),
@@ -61,12 +61,12 @@ export function scaleOf({ lanes, words, loop, steps }: Pick<Pictured, 'lanes' | 
     }
   }
   const roomy = Math.min(longest, 140)
-  // Before it is there, a place has no width.
+  // The width is 0 before the container is mounted.
   if (left + count * roomy + 16 + textMin <= (width || 800)) return scale(roomy, textMin, false)
   return width > 0 && width < narrowMax ? scale(28, narrowTextMin, true) : scale(38, textMin, false)
 }
 
-/** Of the sign that says what a lane becomes. */
+/** Returns the width of a status label. */
 export function wordWidth(word: string): number {
   return word.length * 6.6 + 16
 }
@@ -75,10 +75,10 @@ export function laneX(lane: number, { left, gap }: Scale): number {
   return left + lane * gap + gap / 2
 }
 
-/** A longer one is above the diagram. */
+/** Longer messages are replaced by a short one, since the header shows them in full. */
 const verdictMax = 90
 
-/** What is said below the last row: that it goes on forever, and what is violated. */
+/** Returns the lines below the last row, which describe the loop and the violation. */
 export function endTexts({
   loop,
   steps,
@@ -101,7 +101,7 @@ export function endTexts({
   ]
 }
 
-/** How high rows are together, with what is below the last one. */
+/** Returns the height of a range of rows, including the closing lines if it contains the last row. */
 export function heightOf(view: Pictured, rows: readonly Row[], scale: Scale, from = 0, to: number = rows.length - 1): number {
   const isEnd = to >= rows.length - 1
   return (Math.min(to, rows.length - 1) - from + 1) * scale.rowHeight + (isEnd ? endTexts(view).length * endHeight + 10 : 0)

@@ -1,4 +1,4 @@
-/** The slider over the states of a trace, which shows where its property held. */
+/** A slider over the states of a trace, coloured by the value of its property. */
 import type { JSX } from 'preact'
 import type { PropertyStrip, TraceView } from '../../document.ts'
 import { stripRuns } from './strip-runs.ts'
@@ -6,14 +6,14 @@ import { stripRuns } from './strip-runs.ts'
 interface Properties {
   readonly view: Pick<TraceView, 'steps' | 'loop' | 'properties'>
   readonly step: number
-  /** The state in words. */
+  /** The accessible name of the selected state. */
   readonly name: string
   readonly onStep: (step: number) => void
 }
 
-/** So many states have a cell with a number each. */
+/** Up to this many states, each gets a numbered cell. */
 const numberedMax = 60
-/** Above it, the numbers do not fit on a phone. */
+/** With more states than this, the numbers do not fit on a phone. */
 const narrowMax = 12
 
 export function Scrubber({ view, step, name, onStep }: Properties): JSX.Element {
@@ -44,13 +44,13 @@ export function Scrubber({ view, step, name, onStep }: Properties): JSX.Element 
   )
 }
 
-/** Where the first property held. What is violated by a loop, and by no one state, is so in the loop. */
+/** Returns the first property's value in each state. A liveness violation is shown across the loop. */
 function holdsOf({ properties, loop }: Properties['view'], states: number): readonly (boolean | null)[] {
   const own: PropertyStrip | undefined = properties[0]
   const holds = own?.holds ?? []
   const isLasso = own !== undefined && own.first === null && own.message !== '' && loop !== null
   const start = isLasso ? Math.min(loop + 1, states - 1) : states
-  // Where a witness is not, nothing is wrong.
+  // A state that is not a witness is neutral, not a violation.
   const isWitness = own?.kind === 'sometimes'
   return Array.from({ length: states }, (_, i) => (i >= start ? false : isWitness && holds[i] === false ? null : (holds[i] ?? null)))
 }

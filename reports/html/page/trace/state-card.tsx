@@ -1,4 +1,4 @@
-/** Everything about a state: as a table and as messages in flight, and folded the step that led there and the whole state as a tree. */
+/** The panel for the selected state: lane tables, in-flight messages, the incoming step and the full state tree. */
 import type { JSX } from 'preact'
 import { Folded } from '../folded.tsx'
 import { Changes } from './changes.tsx'
@@ -12,7 +12,7 @@ interface Properties {
   readonly view: Pictured
   readonly states: readonly StateRecord[]
   readonly step: number
-  /** The state that it is compared with; null: the one before. */
+  /** The state to compare with, or null for the previous one. */
   readonly compared?: number | null
   readonly compare?: (step: number | null) => void
 }

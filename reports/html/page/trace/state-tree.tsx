@@ -1,4 +1,4 @@
-/** A state as a tree: what changed is open and says what it was; what did not is folded. */
+/** Shows a state as a tree, with changed nodes expanded and their old values shown. */
 import type { JSX, TargetedKeyboardEvent } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
 import { Scrolled } from '../scrolled.tsx'
@@ -18,7 +18,7 @@ export function StateTree({ before, after }: Properties): JSX.Element {
   const context: Context = {
     pinned,
     pin,
-    // What came or went as a whole is told on one line.
+    // Added and removed subtrees start collapsed.
     isOpen: (node) => opened.get(node.path) ?? (node.isChanged && node.before !== undefined && node.after !== undefined),
     toggle: (node, isOpen) => setOpened(new Map([...opened, [node.path, isOpen]])),
   }
@@ -45,7 +45,7 @@ export function StateTree({ before, after }: Properties): JSX.Element {
   )
 }
 
-/** The tree is one stop for Tab. */
+/** Moves the focus with the arrow keys, so that the tree is a single tab stop. */
 function walkButtons(event: TargetedKeyboardEvent<HTMLElement>): void {
   const by = { ArrowDown: 1, ArrowRight: 1, ArrowUp: -1, ArrowLeft: -1 }[event.key]
   if (by === undefined) return

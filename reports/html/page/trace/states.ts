@@ -1,10 +1,10 @@
-/** The states of a trace, rebuilt from what each step wrote. */
+/** Reconstructs the states of a trace from each step's writes. */
 import type { StateRecord } from '../../../../traces/drawing/lane-state.ts'
 import type { TraceView } from '../../document.ts'
 
 export type { StateRecord }
 
-/** One more than there are steps; what a step leaves alone is the same object before and after. */
+/** Returns the initial state and the state after each step. Unchanged values are shared between states. */
 export function statesOf({ initial, steps }: Pick<TraceView, 'initial' | 'steps'>): readonly StateRecord[] {
   const states: StateRecord[] = [initial]
   for (const { writes } of steps)

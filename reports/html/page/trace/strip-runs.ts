@@ -1,8 +1,8 @@
-/** One property over time as few runs of states, however long the trace is. */
+/** Run-length encodes a property's values over a trace. */
 
 export interface StripRun {
   readonly from: number
-  /** The last state of the run. */
+  /** Inclusive. */
   readonly to: number
   readonly holds: boolean | null
 }

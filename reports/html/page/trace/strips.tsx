@@ -1,4 +1,4 @@
-/** One strip a property: where it held, step by step. */
+/** Shows each property's value over time as a horizontal strip. */
 import type { JSX } from 'preact'
 import type { PropertyStrip } from '../../document.ts'
 import { Folded } from '../folded.tsx'
@@ -7,7 +7,7 @@ import { stripRuns } from './strip-runs.ts'
 
 interface Properties {
   readonly strips: readonly PropertyStrip[]
-  /** The one that the page says first, and the slider shows; null: none. */
+  /** The index of the report's main property, or null. */
   readonly own?: number | null
   readonly step: number
   readonly onStep: (step: number) => void
@@ -35,7 +35,7 @@ export function Strips({ strips, own = null, step, onStep }: Properties): JSX.El
   )
 }
 
-/** A trace decides only what is about its states and steps. */
+/** Summarizes the collapsed properties. Only invariants and step properties can be said to hold on a trace. */
 function othersText(others: readonly PropertyStrip[], isFirst: boolean): string {
   if (others.length === 0) return 'The property over time'
   const noun = `${others.length} ${isFirst ? '' : 'other '}${others.length === 1 ? 'property' : 'properties'}`
@@ -65,7 +65,7 @@ function Strip({ strip, step, onStep }: Omit<Properties, 'strips'> & { readonly 
           </button>
         )}
       </div>
-      {/* What is drawn here is said above, and can be reached by the slider. */}
+      {/* Hidden from screen readers, since the text above and the slider provide the same. */}
       <svg
         class="strip-line"
         viewBox={`0 0 ${states} 10`}
@@ -101,7 +101,7 @@ function Strip({ strip, step, onStep }: Omit<Properties, 'strips'> & { readonly 
 
 type StripTone = 'silent' | 'held' | 'violated' | 'witness'
 
-/** What stands out is high, so that colour is not needed to see it. */
+/** The tones differ in height, so that they can be distinguished without colour. */
 const shapes: Readonly<Record<StripTone, { readonly y: number; readonly height: number }>> = {
   silent: { y: 4.5, height: 1 },
   held: { y: 3, height: 4 },
