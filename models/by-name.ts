@@ -1,4 +1,4 @@
-/** The models of this package by their names, in the order in which they are listed. Each is loaded without the others. */
+/** Lazy loaders for the bundled models, keyed by name, in listing order. Loading one model does not import the others. */
 import type { Model } from '../checker/index.ts'
 
 const loaders: ReadonlyMap<string, () => Promise<Model>> = new Map([
@@ -45,7 +45,7 @@ const loaders: ReadonlyMap<string, () => Promise<Model>> = new Map([
 
 export const modelNames: readonly string[] = [...loaders.keys()]
 
-/** The model of this name; `null` where there is none. */
+/** Loads the bundled model with this name, or returns `null` if there is none. */
 export async function modelNamed(name: string): Promise<Model | null> {
   return (await loaders.get(name)?.()) ?? null
 }

@@ -1,4 +1,4 @@
-/** The models of this package, in the order in which they are listed. */
+/** The bundled models. `models` has them in listing order. */
 import type { Model } from '../checker/index.ts'
 import { cacheAside } from './caches/cache-aside.ts'
 import { timeToLive } from './caches/time-to-live.ts'

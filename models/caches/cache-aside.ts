@@ -1,6 +1,7 @@
 /**
- * Clients look into a cache first, and fill it from the database (cache-aside, or look-aside). Writers change the database, and then delete or set what
- * is cached. With leases, only the reader that was first to miss may fill, and a deletion takes that right back.
+ * The cache-aside (look-aside) pattern: a reader that misses the cache reads the database and fills the cache. A writer updates the
+ * database and then deletes or sets the cached value. With leases, only the first reader to miss may fill the cache, and an invalidation
+ * revokes its lease.
  */
 import { cell, cells, defineModel, ids, type Model, perId } from '../../checker/index.ts'
 import { rowsOf } from '../parts/tables.ts'
@@ -37,9 +38,9 @@ export const cacheAside: Model = defineModel({
   state: (c) => ({
     stored: cell(0),
     cached: cell<number | null>(null),
-    /** The reader that may fill the cache. */
+    /** The reader that holds the lease to fill the cache. */
     lease: cell<number | null>(null),
-    /** How many readers have missed since the cache was filled or emptied. */
+    /** Number of cache misses since the last fill or invalidation. */
     missed: cell(0),
     reader: cells<Reader>(c.readers, { at: 'idle', seen: 0 }),
     writer: cells<'idle' | 'half' | 'done'>(c.writes, 'idle'),

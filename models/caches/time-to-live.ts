@@ -1,12 +1,12 @@
 /**
- * Caches that ask each other, and the last one the origin, and keep what they hear for a time: resolvers and an authoritative name server, or the tiers of
- * a content delivery network.
+ * A chain of caches in front of an origin, such as DNS resolvers or the tiers of a CDN. Each cache fetches from the next one and stores the
+ * answer until its TTL expires.
  */
 import { cell, cells, defineModel, type Id, ids, type Model } from '../../checker/index.ts'
 import { rowsOf } from '../parts/tables.ts'
 
 interface Cached {
-  /** `null`: there is nothing under this name. */
+  /** `null` is a negative entry: the name does not exist. */
   readonly value: number | null
   readonly left: number
 }
@@ -43,9 +43,9 @@ export const timeToLive: Model = defineModel({
   },
   state: (c) => ({
     origin: cell<number | null>(null),
-    /** The first one is nearest to the client. */
+    /** Index 0 is nearest to the client. */
     cache: cells<Cached | null>(c.tiers, null),
-    /** The time since the origin has changed. */
+    /** Ticks since the origin last changed. */
     since: cell(0),
     isPurged: cells(c.tiers, false as boolean),
   }),

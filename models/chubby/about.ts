@@ -1,4 +1,4 @@
-/** What the models of locks and of caches say of their sessions, and the constants of those. */
+/** Descriptions and constants of sessions, shared by the lock and cache models. */
 
 export const covers: readonly string[] = [
   'Sessions with leases that KeepAlives extend: the master holds a call until the lease is about to expire, or it has something to report (section 2.8)',

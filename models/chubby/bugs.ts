@@ -1,4 +1,4 @@
-/** Published mistakes. Each is a switch in the model, and the checker must find that it breaks the named property. */
+/** Known bugs from the literature. Each is a switch in the model, and the checker must find a violation of the named property. */
 import type { Bug } from '../../checker/index.ts'
 
 type BugName = 'no-sequencer-check' | 'no-lock-delay' | 'lease-from-receipt'

@@ -1,10 +1,10 @@
 /**
- * Chubby's cache: clients keep a file that they have read, and read it again without asking, while their lease has not run out. The master
- * knows who may have it cached. Before a write takes effect it tells these clients to drop it, and waits until each of them has
- * acknowledged that by its next KeepAlive, or has lost its session (section 2.7). After a fail-over the new master does not know
- * who has what cached; it tells everybody to drop everything, and waits likewise (section 2.9).
+ * Chubby's client cache. A client serves reads of a file from its cache while its lease is valid, and the master tracks which clients may
+ * be caching the file. Before a write takes effect, the master sends them invalidations and waits until each has acknowledged with its next
+ * KeepAlive or lost its session (section 2.7). A new master has no record of the caches, so it makes every client flush and waits in the
+ * same way (section 2.9).
  *
- * Clients read one file, and a writer writes it. Sessions, KeepAlives and fail-overs are those of sessions.ts.
+ * Clients read one file, which a single writer writes. See sessions.ts for sessions, KeepAlives and fail-overs.
  *
  * Source: Burrows, The Chubby lock service for loosely-coupled distributed systems, OSDI 2006.
  */
@@ -23,20 +23,20 @@ import { cacheTables } from './tables.ts'
 
 interface Client extends sessions.ClientView {
   cached: { readonly value: Content } | null
-  /** How many reads it has left. */
+  /** Number of reads remaining. */
   reads: number
   isWaiting: boolean
-  /** Whether it may cache the answer that it waits for: not if it has been told meanwhile to drop the file. */
+  /** Whether the reply to the pending read may be cached. An invalidation that arrives first clears the flag. */
   mayKeep: boolean
-  /** The newest value of which an event has told it, and what that was when the read began that it waits for. */
+  /** `told` is the newest value announced by an event. `floor` is the value of `told` when the pending read began. */
   told: number
   floor: number
-  /** Whether it has read an older value than that of which it had been told. */
+  /** Whether a read has returned a value older than its `floor`. */
   isMisled: boolean
 }
 
 interface Writer {
-  /** How many values it has written, or begun to; they are numbered. */
+  /** Number of writes started. The nth write stores the value n. */
   writes: number
   isWaiting: boolean
 }
@@ -48,7 +48,7 @@ type Message =
   | { kind: 'refused'; epoch: number }
   | { kind: 'write'; value: number }
   | { kind: 'written' }
-  /** The event that the file has been modified (section 2.5). */
+  /** The "file contents modified" event (section 2.5). */
   | { kind: 'modified'; value: number }
 
 export const chubbyCache: Model = defineModel({
@@ -86,17 +86,17 @@ export const chubbyCache: Model = defineModel({
     sessions.requireTerms(c)
     const client = { cached: null, reads: c.reads, isWaiting: false, mayKeep: false, told: 0, floor: 0, isMisled: false }
     return {
-      /** For how many ticks each clock may not run ahead: those of the clients, and then the master's. */
+      /** Ticks until each clock may run ahead again: the clients' clocks, then the master's. */
       steady: cells(c.clients + 1, 0),
       master: cell<sessions.Master>(sessions.newMaster),
       session: cells<sessions.LeaseSession | null>(c.clients, sessions.newSession(c)),
-      /** Who may have the file cached, as the master remembers. */
+      /** The master's record of which clients may be caching the file. */
       mayCache: cells(c.clients, false as boolean),
-      /** The content of the file, in the database. */
+      /** The file's content in the database. */
       file: cell<Content>(null),
       client: cells<Client>(c.clients, { ...sessions.newClient(c), ...client }),
       writer: cell<Writer>({ writes: 0, isWaiting: false }),
-      /** The clients, the master, the writer. */
+      /** Nodes in order: the clients, the master, the writer. */
       net: network<Message>({ nodes: c.clients + 2 }),
       deaths: cell(c.deaths),
       failovers: cell(c.failovers),
@@ -127,7 +127,7 @@ export const chubbyCache: Model = defineModel({
       return one !== null && one.seen < one.events
     }
 
-    /** Section 2.7: a write proceeds once nobody can have the old content cached. */
+    /** Section 2.7: a write proceeds once no client can have the old content cached. */
     const mayWrite = (s: View): boolean => clients.every((i) => !s.mayCache[i] || (bug('invalidation-not-awaited') && isToldToDrop(s, i)))
 
     const isTaken = (s: View, message: Message): boolean => {
@@ -168,7 +168,7 @@ export const chubbyCache: Model = defineModel({
     return {
       tick: on.action(tick(clocks)),
       runAhead: on.action(runAhead(clocks)),
-      /** Enabled iff the client is not waiting, has reads left, and its lease has not run out. What is cached it reads at once. */
+      /** Enabled iff the client is idle, has reads left and holds a valid lease. A cache hit completes in the same step. */
       read: on.action({
         each: clients,
         when: (s, i) => !s.client[i].isWaiting && s.client[i].reads > 0 && isSafe(s.client[i], c),
@@ -195,7 +195,7 @@ export const chubbyCache: Model = defineModel({
           s.net.send(writer, master, { kind: 'write', value: s.writer.writes })
         },
       }),
-      /** Enabled iff a write waits and a client that may have the file cached has not been told to drop it: the master tells all of them. */
+      /** Enabled iff a write is waiting and some caching client has no invalidation pending. The master invalidates all such clients. */
       invalidate: on.action({
         by: 'master',
         fair: 'weak',
@@ -205,7 +205,7 @@ export const chubbyCache: Model = defineModel({
           if (bug('event-before-write')) announce(s, s.writer.writes)
         },
       }),
-      /** Enabled iff a message is on its way, and who gets it is up and can take it now. */
+      /** Enabled iff a message is in flight and its recipient can process it now. */
       receive: on.receive('net', {
         fair: 'weak',
         when: (s, to, message) => to !== master || isTaken(s, message),
@@ -214,7 +214,7 @@ export const chubbyCache: Model = defineModel({
             .with({ kind: 'keepAlive' }, (call) => {
               const wasToldToDrop = isToldToDrop(s, from)
               rules.take(s, to, call, from)
-              // The call acknowledges that the client has dropped the file.
+              // This KeepAlive acknowledges the invalidation.
               if (wasToldToDrop && !isToldToDrop(s, from)) s.mayCache[from] = false
             })
             .with({ kind: P.union('extended', 'rejected', 'ended') }, (reply) => rules.take(s, to, reply, from))
@@ -222,7 +222,7 @@ export const chubbyCache: Model = defineModel({
               if (s.session[from] === null || isOver(s.client[from])) return
               if (epoch !== s.master.epoch) s.net.send(master, from, { kind: 'refused', epoch: s.master.epoch })
               else {
-                // While somebody has yet to drop the file, nobody may cache it, so that one round of invalidations is enough.
+                // The file is uncachable while any invalidation is unacknowledged, so one round of invalidations suffices.
                 const isCachable = clients.every((i) => !isToldToDrop(s, i))
                 if (isCachable) s.mayCache[from] = true
                 s.net.send(master, from, { kind: 'content', value: s.file, isCachable })
@@ -253,7 +253,7 @@ export const chubbyCache: Model = defineModel({
             .exhaustive()
         },
       }),
-      /** The client has nothing cached any more. */
+      /** A client whose session has ended no longer counts as caching the file. */
       endSession: on.action(
         rules.endSession((s, i) => {
           s.mayCache[i] = false

@@ -1,13 +1,13 @@
 /**
- * How a Chubby cell has at most one master: its replicas elect one by a majority of votes, each of which is a promise not to elect
- * another one for a while, the master lease (section 2.1). The master renews the promises while it can. It alone answers
- * reads, from what it has, which is safe because nobody else can be the master meanwhile.
+ * Master election in a Chubby cell. A master needs votes from a majority of replicas, and each vote is a promise not to elect another
+ * master for the duration of the master lease (section 2.1). The master renews its lease while it can. It serves reads from local state,
+ * which is safe because no other master can exist during the lease.
  *
- * A replica has one request under way to each other one. It reckons what it has been promised from when it asked, and shorter by what the
- * other clock may be faster than its own, so that it ceases to be the master before any of those who elected it votes for another. A replica that
- * restarts has forgotten what it has promised, and votes for nobody for as long as that could have been (Gray & Cheriton, section 2).
+ * A replica has at most one outstanding vote request to each peer. It measures a promise from the time of its request and shortens it by
+ * the drift bound, so its lease expires before any of its voters can vote for another candidate. A restart loses the replica's promise, so
+ * the replica abstains for one full lease (Gray & Cheriton, section 2).
  *
- * Clients read and write the database through the master, if there are any; what they see is judged.
+ * Optionally, two clients read and write the database through the master, and their history is checked.
  *
  * Source: Burrows, The Chubby lock service for loosely-coupled distributed systems, OSDI 2006, section 2.1.
  */
@@ -26,17 +26,17 @@ import { cellInstances } from './instances.ts'
 import { cellTables } from './tables.ts'
 
 interface Replica extends CrashableNode {
-  /** To whom it has promised its vote, and for how many ticks of its clock; to nobody while it must not vote after a restart. */
+  /** The candidate that has this replica's vote, and the local ticks remaining. `to` is null while it abstains after a restart. */
   promise: { readonly to: Id | null; left: number } | null
-  /** For how many ticks of its clock it may rely on the promise of each replica, its own included. */
+  /** Local ticks for which this replica may still rely on each replica's vote, including its own. */
   promised: number[]
-  /** How many ticks ago, by its clock, it asked each replica that has not answered yet. */
+  /** Age in local ticks of the outstanding vote request to each replica, or null if there is none. */
   asked: (number | null)[]
-  /** What it has of the database, if clients ask. */
+  /** The local copy of the database. Used only if there are client operations. */
   content: Content
-  /** Whether it has been elected and has not heard of another master since, if clients ask. */
+  /** Whether the replica was elected and has not voted for another since. Used only if there are client operations. */
   leads: boolean
-  /** How often it has restarted, to tell answers to what it asked before. */
+  /** Number of restarts. Identifies stale replies to requests sent before a crash. */
   restarts: number
 }
 
@@ -93,15 +93,15 @@ export const chubbyCell: Model = defineModel({
         `chubby-cell has lease=${c.lease} and boundEvery=${c.boundEvery}; a lease must be longer than the drift that a master allows for`,
       )
     return {
-      /** For how many ticks each clock may not run ahead. */
+      /** Ticks until each clock may run ahead again. */
       steady: cells(c.replicas, 0),
       server: cells<Replica>(c.replicas, { isUp: true, restarts: 0, content: null, ...nothing(c.replicas) }),
       net: network<Message>({ nodes: c.replicas }),
       crashes: cell(c.crashes),
-      /** The content of the database, by the consensus of the replicas. */
+      /** The database content that the replicas have agreed on. */
       database: cell<Content>(null),
       client: cells<Client>(2, idle),
-      /** What the clients see, for either question. */
+      /** Monitors of the clients' history. The constant `judged` selects one of them. */
       ops: monitor(history(register)),
       sessions: monitor(sessions(register)),
     }
@@ -113,10 +113,10 @@ export const chubbyCell: Model = defineModel({
     type Draft = Parameters<Receive['then']>[0]
     type View = Parameters<NonNullable<Receive['when']>>[0]
 
-    /** For how many ticks of its own clock a replica may rely on a promise, from when it asked for it. */
+    /** Local ticks for which a replica may rely on a promise, measured from its request. */
     const relied = safeLeaseTicks(c.lease, c.boundEvery)
 
-    /** A replica that has promised its vote does not hear of other candidates until its promise has run out. */
+    /** A vote request stays in the network until the recipient's promise to another candidate has expired. */
     const isTaken = (s: View, to: Id, message: Message, from: Id): boolean =>
       s.server[to].isUp && (message.kind === 'promise' || isFree(s.server[to], from))
 
@@ -134,12 +134,12 @@ export const chubbyCell: Model = defineModel({
         if (replica.promise !== null)
           replica.promise = replica.promise.left > 1 ? { ...replica.promise, left: replica.promise.left - 1 } : null
         replica.promised = replica.promised.map((left) => Math.max(0, left - 1))
-        // What was asked as long ago as a lease lasts is worth nothing any more.
+        // A request as old as a full lease can no longer yield a usable promise, so its age saturates.
         replica.asked = replica.asked.map((age) => (age === null ? null : Math.min(age + 1, c.lease)))
       },
     }
 
-    /** A step of a replica. If it is elected by that, it learns what is in the database, as a majority knows. */
+    /** Applies `step` to replica `i`. If the step makes it the master, it catches up with the database. */
     const act = (s: Draft, i: Id, step: (replica: Replica) => void): void => {
       const replica = s.server[i]
       const wasMaster = isMaster(replica)
@@ -149,7 +149,7 @@ export const chubbyCell: Model = defineModel({
       replica.leads = true
     }
 
-    /** Section 2.1: the master answers, as long as its lease has not run out. */
+    /** Section 2.1: the master serves requests while its lease is valid. */
     const mayAnswer = (replica: Replica, { f }: RegisterOperation, database: Content): boolean =>
       (isMaster(replica) || (bug('lease-not-checked') && replica.isUp && replica.leads)) && (f === 'read' || replica.content === database)
 
@@ -157,8 +157,8 @@ export const chubbyCell: Model = defineModel({
       tick: on.action(tick(clocks)),
       runAhead: on.action(runAhead(clocks)),
       /**
-       * Enabled iff the replica has not promised its vote to another one. It votes for itself, and asks those that have answered
-       * before. That is how a candidate begins and how a master renews its lease.
+       * Enabled iff the replica has not promised its vote to another. It votes for itself and requests a vote from every peer with no
+       * request outstanding. This both starts an election and renews a master lease.
        */
       campaign: on.action({
         each: ids(c.candidates),
@@ -178,7 +178,7 @@ export const chubbyCell: Model = defineModel({
             }
           }),
       }),
-      /** Enabled iff a message is on its way to a replica that is up, and asks for no vote that has been promised to another. */
+      /** Enabled iff a message is in flight to a live replica and does not request a vote that is promised to another candidate. */
       receive: on.receive('net', {
         fair: 'weak',
         when: isTaken,
@@ -201,7 +201,7 @@ export const chubbyCell: Model = defineModel({
           }),
       }),
       ...(c.operations > 0 && {
-        /** Enabled iff the client has an operation left and the replica is the master. Consensus takes a write of one that has all before it. */
+        /** Enabled iff the client has an operation left and the replica is the master. A write also needs an up-to-date local copy. */
         request: on.action({
           each: ids(c.replicas).flatMap((i) => ids(2).map((client): [Id, Id] => [i, client])),
           over: (s, [i, client]) =>
@@ -224,9 +224,9 @@ export const chubbyCell: Model = defineModel({
           },
         }),
       }),
-      /** Enabled iff the replica is up and crashes are left. It forgets everything. */
+      /** Enabled iff the replica is up and the crash budget is not used up. The replica loses its election state. */
       crash: on.action(crash({ server: c.replicas }, (replica: Replica) => Object.assign(replica, nothing(c.replicas)))),
-      /** Enabled iff the replica is down. It votes for nobody for as long as what it has promised may bind it. */
+      /** Enabled iff the replica is down. It abstains until any promise made before the crash has expired. */
       restart: on.action(
         restart({ server: c.replicas }, (replica: Replica) => {
           replica.restarts += 1
@@ -272,7 +272,7 @@ export const chubbyCell: Model = defineModel({
         ),
       ),
     }),
-    // Several candidates may get in each other's way for ever.
+    // Competing candidates can livelock.
     ...(c.prompt &&
       c.candidates === 1 && {
         succession: on.alwaysEventually('there is a master infinitely often, despite crashes', (s) => masters(s.server).length > 0),
@@ -284,12 +284,12 @@ function nothing(replicas: number): Pick<Replica, 'promise' | 'promised' | 'aske
   return { leads: false, promise: null, promised: Array(replicas).fill(0), asked: Array(replicas).fill(null) }
 }
 
-/** Whether a replica may promise its vote to this one. */
+/** Returns whether the replica may promise its vote to `candidate`. */
 function isFree({ promise }: Replica, candidate: Id): boolean {
   return promise === null || promise.to === candidate
 }
 
-/** Those that rely on the promises of a majority. */
+/** Returns the replicas that hold unexpired promises from a majority. */
 function masters(server: FamilyView<Replica>): Id[] {
   return ids(server.length).filter((i) => isMaster(server[i]))
 }
@@ -298,7 +298,7 @@ function isMaster({ isUp, promised }: Replica): boolean {
   return isUp && 2 * promised.filter((left) => left > 0).length > promised.length
 }
 
-/** What a client does: the first one writes first. No two writes are of the same value. */
+/** Returns a client's alternating reads and writes. Client 0 starts with a write. All written values are distinct. */
 function program(client: number, operations: number): readonly RegisterOperation[] {
   return ids(operations).map(
     (n): RegisterOperation => (n % 2 === client ? { f: 'write', value: client * operations + n + 1 } : { f: 'read', value: null }),

@@ -1,11 +1,10 @@
 /**
- * Chubby's locks: clients whose sessions are kept alive by leases take turns to hold a lock, and act under it on a resource, a server
- * that knows nothing of sessions. A request to the resource may be slow, so that it arrives when its sender has long lost the lock;
- * a pause of the client between its look at the lease and the sending is the same. What helps is a sequencer, which the resource
- * checks, or else the lock-delay (section 2.4).
+ * Chubby's locks. Clients with leased sessions take turns holding a lock that protects a resource, a separate server that is unaware of
+ * sessions. A request to the resource can be delayed until after its sender has lost the lock; a client pause between checking the lease
+ * and sending has the same effect. The defences are a sequencer that the resource checks, or the lock-delay (section 2.4).
  *
- * The cell has a master, or for a while none; see chubby-cell for how it gets one, chubby-cache for what clients cache, and
- * sessions.ts for sessions, KeepAlives and fail-overs.
+ * The cell has at most one master. See chubby-cell for its election, chubby-cache for client caching, and sessions.ts for sessions,
+ * KeepAlives and fail-overs.
  *
  * Source: Burrows, The Chubby lock service for loosely-coupled distributed systems, OSDI 2006.
  */
@@ -20,28 +19,28 @@ import * as sessions from './sessions.ts'
 import { isInJeopardy, isOver, isQuiet, isReady, isSafe, type SessionMessage, sessionRules } from './sessions.ts'
 import { tables } from './tables.ts'
 
-/** Where a client is; it believes that it holds the lock from `holding` on, and may rely on that while its lease has not run out. */
+/** A client's progress. In `holding` and `acted` it believes that it holds the lock, and may rely on that while its lease is valid. */
 type Place = 'idle' | 'asking' | 'holding' | 'acted' | 'done'
 
 interface Client extends sessions.ClientView {
   place: Place
-  /** The sequencer of the lock that it holds: the generation of the lock. */
+  /** The client's sequencer: the generation number of the lock that it holds. */
   generation: number
 }
 
-/** The lock as it is in the database, which outlives masters. */
+/** The lock's record in the database, which survives fail-overs. */
 interface Lock {
   holder: Id | null
-  /** How often it has been acquired. */
+  /** Number of times the lock has been acquired. */
   generation: number
-  /** Ticks of the master's clock for which nobody may acquire it. */
+  /** Remaining lock-delay, in ticks of the master's clock. */
   delay: number
 }
 
 /** A request to the resource, with its sequencer. */
 interface Request {
   readonly generation: number
-  /** Ticks within which it arrives, where that is bounded. */
+  /** Ticks until the request must arrive, if `latency` is bounded. */
   left: number
 }
 
@@ -84,7 +83,7 @@ export const chubby: Model = defineModel({
   state: (c) => {
     sessions.requireTerms(c)
     return {
-      /** For how many ticks each clock may not run ahead: those of the clients, and then the master's, by which the resource goes, too. */
+      /** Ticks until each clock may run ahead again: the clients' clocks, then the master's, which the resource shares. */
       steady: cells(c.clients + 1, 0),
       master: cell<sessions.Master>(sessions.newMaster),
       session: cells<sessions.LeaseSession | null>(c.clients, sessions.newSession(c)),
@@ -94,9 +93,9 @@ export const chubby: Model = defineModel({
         ...(c.isHeld && i === 0 ? { place: 'holding', generation: 1 } : { place: 'idle', generation: 0 }),
       })),
       net: network<Message>({ nodes: c.clients + 1 }),
-      /** On its way to the resource. */
+      /** Each client's request in flight to the resource. */
       request: cells<Request | null>(c.clients, null),
-      /** The sequencer of the last request on which the resource has acted. */
+      /** The sequencer of the last request that the resource served. */
       resource: cell(0),
       deaths: cell(c.deaths),
       failovers: cell(c.failovers),
@@ -107,7 +106,7 @@ export const chubby: Model = defineModel({
     in: { steady: perId(), session: perId(), lock: { holder: 'id' }, client: perId(), net: {}, request: perId() },
   }),
   roles: (c) => ({ client: c.clients, master: null, resource: null }),
-  /** Requests to the resource may be on their way for long. */
+  /** Requests to the resource bypass `net`, so their sending and arrival are reported here. */
   calls: (before, after, { action, args: [client] }) => {
     const way = { from: ['client', client as Id], to: ['resource', 0] } as const
     if (action === 'act') return [{ ...way, is: 'sent', message: { generation: after.request[client as Id]?.generation ?? 0 } }]
@@ -127,7 +126,7 @@ export const chubby: Model = defineModel({
       isEpochIgnored: false,
     })
 
-    /** Whether the master takes a message now. A request for the lock waits until it is free. */
+    /** Returns whether the master can process the message now. An acquire request blocks until the lock is free. */
     const isTaken = (s: View, message: Message): boolean => {
       if (!s.master.isUp) return false
       if (message.kind === 'keepAlive' || ((message.kind === 'acquire' || message.kind === 'release') && message.epoch !== s.master.epoch))
@@ -167,7 +166,7 @@ export const chubby: Model = defineModel({
     return {
       tick: on.action(tick(clocks)),
       runAhead: on.action(runAhead(clocks)),
-      /** Enabled iff the client has not asked for the lock yet and its lease has not run out. */
+      /** Enabled iff the client has not requested the lock yet and its lease is valid. */
       ask: on.action({
         each: clients,
         fair: 'weak',
@@ -178,8 +177,8 @@ export const chubby: Model = defineModel({
         },
       }),
       /**
-       * Enabled iff the client holds the lock, its lease has not run out, and it has not acted yet: it sends the resource a request, with
-       * its sequencer. Of several requests, what one can do wrong another one could have done alone.
+       * Enabled iff the client holds the lock under a valid lease and has not acted yet. It sends the resource a request with its
+       * sequencer. One request per client suffices: any violation involving several can be reproduced with one.
        */
       act: on.action({
         each: clients,
@@ -189,7 +188,7 @@ export const chubby: Model = defineModel({
           s.request[i] = { generation: s.client[i].generation, left: c.latency }
         },
       }),
-      /** Enabled iff a request is on its way. The resource acts, but not if it has acted under a later sequencer (section 2.4). */
+      /** Enabled iff a request is in flight. A resource that checks sequencers rejects a stale one (section 2.4). */
       arrive: on.action({
         each: clients,
         by: 'resource',
@@ -202,7 +201,7 @@ export const chubby: Model = defineModel({
           s.request[i] = null
         },
       }),
-      /** Enabled iff the client holds the lock, its lease has not run out, and no request of its own is on its way. */
+      /** Enabled iff the client holds the lock under a valid lease and has no request in flight. */
       release: on.action({
         each: clients,
         when: (s, i) => holds(s.client[i]) && isSafe(s.client[i], c) && s.request[i] === null,
@@ -212,7 +211,7 @@ export const chubby: Model = defineModel({
           s.net.send(i, master, { kind: 'release', epoch: s.client[i].epoch })
         },
       }),
-      /** Enabled iff a message is on its way, and who gets it is up and can take it now. */
+      /** Enabled iff a message is in flight and its recipient can process it now. */
       receive: on.receive('net', {
         fair: 'weak',
         when: (s, to, message) => to !== master || isTaken(s, message),
@@ -241,7 +240,7 @@ export const chubby: Model = defineModel({
             .exhaustive()
         },
       }),
-      /** The lock of the session is lost: the lock-delay begins. */
+      /** If the session holds the lock, the lock is freed and the lock-delay begins. */
       endSession: on.action(
         rules.endSession((s, i) => {
           if (s.lock.holder !== i) return
@@ -250,7 +249,7 @@ export const chubby: Model = defineModel({
         }),
       ),
       fail: on.action(rules.fail()),
-      /** Lock-delays begin anew. */
+      /** A new master restarts any running lock-delay. */
       elect: on.action(
         rules.elect((s) => {
           if (s.lock.delay > 0) s.lock.delay = c.lockDelay
@@ -269,7 +268,7 @@ export const chubby: Model = defineModel({
       const both = pairs(c.clients).find((two) => two.every((i) => holds(s.client[i]) && isSafe(s.client[i], c)))
       return both === undefined || `clients ${both.join(' and ')} both do`
     }),
-    // With several clients, exclusive is what this is for.
+    // With several clients, `exclusive` covers the purpose of this property.
     ...(c.clients === 1 && {
       conservative: on.always(
         'the master never ends the session of a client whose lease has not expired',
@@ -308,7 +307,7 @@ export const chubby: Model = defineModel({
   }),
 })
 
-/** Whether the client believes that it holds the lock. */
+/** Returns whether the client believes that it holds the lock. */
 function holds({ place }: Client): boolean {
   return place === 'holding' || place === 'acted'
 }

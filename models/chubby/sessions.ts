@@ -1,13 +1,12 @@
 /**
- * Sessions, KeepAlives and fail-overs (the paper, sections 2.8 and 2.9), for the models of locks and of caches.
+ * Sessions, KeepAlives and fail-overs (the paper, sections 2.8 and 2.9), shared by the lock and cache models.
  *
- * A client has one KeepAlive under way at all times. The master keeps it until the client's lease is about to end, or until it
- * has something to tell, and then returns it, which extends the lease; the client calls again at once. In a model of these
- * sessions, node i is client i, and the node after the clients is the master: at any time at most one replica of the cell is the
- * master (see the model chubby-cell), so one node stands for all of them. It fails, and some time later another replica is elected.
+ * A client always has one KeepAlive outstanding. The master blocks the call until the lease is about to expire or it has an event to
+ * deliver. The reply extends the lease, and the client immediately calls again. Node i is client i and the last node after them is the
+ * master. A cell has at most one master at a time (see chubby-cell), so one node represents all successive masters.
  *
- * Nothing is lost on the network. A call at a master that fails is made again to the next one, as soon as there is one; a call that is
- * still on its way reaches the next one as a very old packet.
+ * The network loses nothing. A call blocked at a failed master is retried at its successor, and a call still in flight reaches the
+ * successor with a stale epoch.
  */
 import { match } from 'ts-pattern'
 import { type FamilyView, type Id, id, ids, type NetworkView, UserError } from '../../checker/index.ts'
@@ -15,55 +14,55 @@ import { safeLeaseTicks } from '../parts/clocks.ts'
 
 export interface Terms {
   readonly clients: number
-  /** How many of them may die. */
+  /** Maximum number of clients that die. */
   readonly deaths: number
   /** Ticks for which the master extends a session's lease. */
   readonly lease: number
-  /** Ticks for which a client whose lease has run out waits for the master. */
+  /** The grace period: ticks for which a client waits for the master after its lease expires. */
   readonly grace: number
-  /** In how many ticks a clock may gain one on another, as clients reckon; 0 for never. */
+  /** The drift bound that clients assume: a clock gains at most one tick in this many. 0 means no drift. */
   readonly boundEvery: number
 }
 
-/** A session as its client sees it. */
+/** The client's state of a session. */
 export interface ClientView {
-  /** The master's epoch, as far as the client knows. */
+  /** The latest master epoch that the client has seen. */
   epoch: number
-  /** The last event of that epoch that it has been told of. */
+  /** Number of the last event received in that epoch. */
   seen: number
-  /** Ticks of its clock until it gives the session up: what is left of its lease, and then the grace period. */
+  /** Local ticks until the client abandons the session: the rest of the lease plus the grace period. */
   left: number
-  /** Ticks of its clock since it made its call. */
+  /** Local ticks since the outstanding KeepAlive was sent. */
   age: number
 }
 
-/** A session as the master sees it. That it exists is in the database, everything else in the master's memory. */
+/** The master's state of a session. Only its existence is stored in the database; the fields are volatile. */
 export interface LeaseSession {
   /** Ticks of the master's clock until it may end the session. */
   left: number
-  /** For how many ticks it has kept the client's call; null if there is no call here. */
+  /** Ticks for which the master has blocked the client's KeepAlive, or null if it holds none. */
   held: number | null
-  /** How many events it has for the client in this epoch: the first one tells that the session is up, or that the master failed over. */
+  /** Number of events for the client in this epoch. The first announces the new session or the fail-over. */
   events: number
-  /** How many of these the client is known to have seen. */
+  /** Number of events that the client has acknowledged. */
   seen: number
 }
 
 export interface Master {
   isUp: boolean
-  /** A new master takes a new epoch, and refuses calls of earlier ones. */
+  /** Each new master picks a new epoch and rejects calls from earlier ones. */
   epoch: number
-  /** Ticks for which there has been no master; counted where a constant bounds them. */
+  /** Ticks without a master. Counted only if the constant `outage` bounds them. */
   outage: number
 }
 
 export type SessionMessage =
   | { kind: 'keepAlive'; epoch: number; seen: number }
-  /** Returns a call that was kept for `held` ticks. */
+  /** The reply to a KeepAlive that was blocked for `held` ticks. */
   | { kind: 'extended'; held: number; events: number }
-  /** The call was of another epoch than this one. */
+  /** The KeepAlive had a stale epoch. `epoch` is the current one. */
   | { kind: 'rejected'; epoch: number }
-  /** There is no such session any more. */
+  /** The session no longer exists. */
   | { kind: 'ended' }
 
 interface View {
@@ -92,36 +91,36 @@ interface Options<C> {
   readonly isEpochIgnored: boolean
 }
 
-/** Whether the lease of the client has not run out: it may rely on what it holds and has cached. */
+/** Returns whether the client's lease is valid, so that it may rely on its locks and its cache. */
 export function isSafe(client: ClientView, { grace }: Terms): boolean {
   return client.left > grace
 }
 
-/** Whether the lease has run out, and the session may yet be saved. */
+/** Returns whether the lease has expired but the grace period has not. */
 export function isInJeopardy(client: ClientView, { grace }: Terms): boolean {
   return client.left > 0 && client.left <= grace
 }
 
-/** Whether the client has given its session up, or died, which nobody else can tell apart. */
+/** Returns whether the client has abandoned its session or died. Other nodes cannot distinguish the two. */
 export function isOver(client: ClientView): boolean {
   return client.left === 0
 }
 
-/** Refuses leases that end before a client can make use of them. */
+/** Throws if the lease is too short to be renewed in time under the drift bound. */
 export function requireTerms(terms: Terms): void {
   if (callBack(terms) < 1)
     throw new UserError('bad-constant', 'a lease must be at least two ticks longer than the drift that clients allow for')
 }
 
 /**
- * After how many ticks of its own clock the master returns a call, so that the reply may find the client before the lease runs out there,
- * though the client's clock may be the faster one.
+ * Returns how many of its own ticks after the last extension the master replies to a KeepAlive. The reply can then arrive before the lease
+ * expires at the client, even if the client's clock is faster.
  */
 function callBack({ lease, boundEvery }: Terms): number {
   return safeLeaseTicks(safeLeaseTicks(lease, boundEvery), boundEvery) - 1
 }
 
-/** A session that has just been opened: its next call is with the master. */
+/** Returns the client state of a newly opened session, whose KeepAlive is already blocked at the master. */
 export function newClient({ lease, grace, boundEvery }: Terms): ClientView {
   return { epoch: 1, seen: 1, left: safeLeaseTicks(lease, boundEvery) + grace, age: 0 }
 }
@@ -132,12 +131,15 @@ export function newSession({ lease }: Terms): LeaseSession {
 
 export const newMaster: Master = { isUp: true, epoch: 1, outage: 0 }
 
-/** Section 2.9, steps 4 to 7: whether every session has acknowledged the fail-over, or ended. Until then the master takes KeepAlives only. */
+/**
+ * Section 2.9, steps 4 to 7: returns whether every session has acknowledged the fail-over or ended. Until then the master processes only
+ * KeepAlives.
+ */
 export function isReady({ master, session }: View): boolean {
   return master.isUp && session.every((each) => each === null || each.seen > 0)
 }
 
-/** Nobody who is up has a message to take, or a session to end. */
+/** Returns whether no live node has a message to process or an expired session to end. */
 export function isQuiet<M>(s: View & { readonly net: NetworkView<M> }, isTaken: (message: M) => boolean): boolean {
   const master = id(s.client.length)
   return (
@@ -147,7 +149,7 @@ export function isQuiet<M>(s: View & { readonly net: NetworkView<M> }, isTaken: 
   )
 }
 
-/** For `on.action`. */
+/** An action definition for `on.action`. */
 interface SessionAction<S> {
   readonly each?: readonly Id[]
   readonly by?: 'master'
@@ -156,23 +158,23 @@ interface SessionAction<S> {
   readonly then: (s: S, i: Id) => void
 }
 
-/** The rules of both sides. */
+/** The session protocol of the clients and the master. */
 export interface SessionRules<S> {
-  /** A tick of a client's clock. */
+  /** Advances a client's clock by one tick. */
   readonly passAtClient: (s: S, i: Id) => void
-  /** A tick of the master's clock. While there is no master, its timers stand still. */
+  /** Advances the master's clock by one tick. Session timers stop while there is no master. */
   readonly passAtMaster: (s: S) => void
-  /** What the master has to tell the client from now on. */
+  /** Queues an event for client `i`, delivered with the next KeepAlive reply. */
   readonly addEvent: (s: S, i: Id) => void
-  /** Client or master take a message. */
+  /** Handles a session message at a client or at the master. */
   readonly take: (s: S, to: Id, message: SessionMessage, from: Id) => void
-  /** Enabled iff the lease of a session has run out at the master, which ends the session. `lose` is what goes with it. */
+  /** Enabled iff a session's lease has expired at the master, which ends the session. `lose` releases the session's resources. */
   readonly endSession: (lose: (s: S, i: Id) => void) => SessionAction<S>
-  /** Enabled iff there is a master, and failures are left. What is in its memory is lost (section 2.9), also what `forget` adds. */
+  /** Enabled iff there is a master and fail-overs remain. Volatile state is lost (section 2.9); `forget` clears the model's own. */
   readonly fail: (forget?: (s: S) => void) => SessionAction<S>
-  /** Enabled iff there is no master. The next one extends all leases, and does what `begin` adds. */
+  /** Enabled iff there is no master. The new master starts with full leases and then runs `begin`. */
   readonly elect: (begin?: (s: S) => void) => SessionAction<S>
-  /** Enabled iff the client has not given up, and deaths are left. */
+  /** Enabled iff the client is alive and deaths remain. */
   readonly die: SessionAction<S>
 }
 
@@ -201,7 +203,7 @@ export function sessionRules<C extends ClientView, S extends Slots<C>>(options: 
     flush(client)
   }
 
-  /** The master returns a call when the client's lease is about to end, and early if there is an event: the reply tells it. */
+  /** Replies to a blocked KeepAlive if the lease is about to expire or an event is pending. */
   const returnIfDue = (s: S, i: Id): void => {
     const session = sessionAt(s, i)
     if (session === null || session.held === null) return
@@ -216,7 +218,7 @@ export function sessionRules<C extends ClientView, S extends Slots<C>>(options: 
       const client = clientAt(s, i)
       if (isOver(client)) return
       client.left -= 1
-      // A reply that is older than this, less the time for which the call was kept, extends nothing.
+      // The age saturates, because an older reply cannot extend the lease.
       client.age = Math.min(client.age + 1, 2 * lease)
       if (client.left === 0) giveUp(s, i)
       else if (!isSafe(client, terms)) flush(client)
@@ -251,7 +253,7 @@ export function sessionRules<C extends ClientView, S extends Slots<C>>(options: 
         .with({ kind: 'extended' }, ({ held, events }) => {
           const client = clientAt(s, to)
           if (isOver(client)) return
-          // The reply may have been on its way ever since the call was made, but for the time for which the master kept it.
+          // Conservatively assume that the reply was in flight for the whole round trip, minus the time the master blocked the call.
           const extended = isLeaseFromReceipt ? safeLeaseTicks(lease, boundEvery) : safeLeaseTicks(held + lease, boundEvery) - client.age
           if (extended > 0) client.left = Math.max(client.left, extended + grace)
           if (events > client.seen) {
@@ -303,7 +305,7 @@ export function sessionRules<C extends ClientView, S extends Slots<C>>(options: 
         s.master.isUp = true
         s.master.epoch += 1
         s.master.outage = 0
-        // Its clock is another one.
+        // The new master has a different clock.
         s.steady[master] = 0
         begin?.(s)
       },

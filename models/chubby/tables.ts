@@ -1,4 +1,4 @@
-/** What protects the resource, what a session survives, and what clocks may do: verdicts side by side. */
+/** Verdict tables for resource protection, session survival and clock drift. */
 import type { Table } from '../../checker/index.ts'
 
 const order = { holds: 'in order', violated: 'not in order' }

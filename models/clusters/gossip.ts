@@ -1,5 +1,5 @@
 /**
- * Who is up, as members tell each other. A member that does not answer a probe is suspected first; it can refute that, by raising its incarnation (SWIM).
+ * SWIM group membership. A member that misses a probe is first suspected, and can refute the suspicion by raising its incarnation number.
  */
 import { cell, cells, defineModel, type Id, ids, type Model, perId } from '../../checker/index.ts'
 import { alongLink, links } from '../parts/links.ts'
@@ -48,7 +48,7 @@ export const gossip: Model = defineModel({
     isUp: cells(c.members, true as boolean),
     crashes: cell(c.crashes),
     misses: cell(c.misses),
-    /** What each member thinks of all. */
+    /** `view[i][j]` is member i's record of member j. */
     view: cells<Opinion[]>(
       c.members,
       ids(c.members).map(() => ({ state: 'alive', incarnation: 0 })),
@@ -64,7 +64,7 @@ export const gossip: Model = defineModel({
         s.view[i][j] = { state: bug('no-suspicion') ? 'dead' : 'suspect', incarnation: (s.view[i][j] as Opinion).incarnation }
       },
     }),
-    /** A suspect has more time than news take: none that is up is confirmed to be dead. */
+    /** The suspicion timeout is assumed to exceed the dissemination time, so a live member is never confirmed dead. */
     confirm: on.action({
       each: links(c.members),
       fair: 'weak',
@@ -117,6 +117,7 @@ export const gossip: Model = defineModel({
   ],
 })
 
+/** Returns whether a membership update overrides the current record. With `lastWins`, any different update does. */
 function isNews(news: Opinion, known: Opinion, isAnyNews: boolean): boolean {
   if (isAnyNews) return news.state !== known.state || news.incarnation !== known.incarnation
   if (known.state === 'dead' || news.state === 'dead') return known.state !== 'dead'

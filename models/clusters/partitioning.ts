@@ -1,6 +1,6 @@
 /**
- * How keys are spread over nodes, and how many of them move when a node comes or goes. There is no protocol: nodes join and leave, and a function says who has
- * each key.
+ * Key partitioning schemes, and how many keys move when a node joins or leaves. There is no protocol: a pure function assigns each key to a
+ * node.
  */
 import { cell, defineModel, ids, type Model, set } from '../../checker/index.ts'
 import { memoize, sortBy } from '../../core/collections.ts'
@@ -10,7 +10,7 @@ import { rowsOf } from '../parts/tables.ts'
 type Scheme = 'modulo' | 'ring' | 'rendezvous' | 'range'
 
 const keys = ids(48)
-/** As many writes in a row should not meet at one node. */
+/** Number of consecutive keys that should not all go to one node. */
 const burst = 12
 /** The default and the largest cluster. A search of up to 8 nodes includes every smaller cluster. */
 const sizes = [{ constants: { nodes: 4 } }, { constants: { nodes: 8 } }]
@@ -34,10 +34,10 @@ export const partitioning: Model = defineModel({
   },
   state: () => ({
     nodes: set<number>(),
-    /** Of the last change: how many keys have moved, and how many nodes there were at most. */
+    /** For the last membership change: the number of keys moved, and (`shares`) the larger of the cluster sizes before and after. */
     moved: cell(0),
     shares: cell(1),
-    /** To how many nodes the latest keys go. */
+    /** Number of distinct nodes that own the last `burst` keys. */
     spread: cell(0),
   }),
   actions: (on, c) => {
@@ -91,10 +91,7 @@ export const partitioning: Model = defineModel({
   instances: [{ expect: 'holds', distinct: 57, generated: 214, depth: 6 }],
 })
 
-/**
- * Who has each key.
- * @returns a function of the nodes, in ascending order, at least one
- */
+/** Returns a function that maps a non-empty, ascending list of nodes to the owner of each key. */
 function ownersOf({
   scheme,
   points,
@@ -106,7 +103,7 @@ function ownersOf({
 }): (nodes: readonly number[]) => number[] {
   if (scheme === 'modulo') return (nodes) => keys.map((key) => nodes[Math.floor(2 ** 20 * hash(key, -1)) % nodes.length] as number)
   if (scheme === 'range') return (nodes) => keys.map((key) => nodes[Math.floor((key * nodes.length) / keys.length)] as number)
-  // How far the next point of a node is, clockwise: those behind the key come round again.
+  // On the ring: the clockwise distance from the key to the node's nearest point, wrapping around.
   const distance = (key: number, node: number): number =>
     scheme === 'rendezvous' ? hash(key, node) : Math.min(...ids(points).map((point) => (hash(point, node) - hash(key, -1) + 1) % 1))
   const preferred = keys.map((key) => sortBy(ids(count), (node) => distance(key, node)))

@@ -1,4 +1,7 @@
-/** A hash slot of a Redis Cluster moves. A node that no longer has a key answers ASK, which sends one command on; MOVED sends all later ones. */
+/**
+ * Migration of a hash slot in Redis Cluster. The source answers ASK for a key that it no longer has, which redirects one command. MOVED
+ * redirects all later commands.
+ */
 import { anyOf, cell, cells, defineModel, type Id, ids, type Model, monitor } from '../../checker/index.ts'
 import { history } from '../../properties/in-models/history.ts'
 import { register } from '../../properties/specs/register.ts'
@@ -51,13 +54,13 @@ export const redisCluster: Model = defineModel({
     },
   },
   state: (c) => ({
-    /** Of two keys of the slot, at each node. Clients write the first; nobody has written the second. */
+    /** `value[node][key]` for two keys of the slot. Only key 0 is ever written. */
     value: cells<(number | null)[]>(2, [null, null]),
     owner: cell<Id>(source),
     isMigrating: cell(false as boolean),
     isImporting: cell(false as boolean),
     client: cells<Client>(c.clients, anyOf([source, target].map((to) => ({ to, isAsking: false, done: 0 })))),
-    /** How often each client was sent on with its present command. */
+    /** Number of redirections of each client's current command. */
     redirects: cells(c.clients, 0),
     ops: monitor(history(register)),
   }),
@@ -99,7 +102,7 @@ export const redisCluster: Model = defineModel({
         },
       }),
     }),
-    /** Client 0 writes the first key. The others ask for the second one, and then read the first. */
+    /** Client 0 writes key 0. The other clients first access the absent key 1, then read key 0. */
     command: on.action({
       each: ids(c.clients),
       by: 'client',
@@ -110,7 +113,7 @@ export const redisCluster: Model = defineModel({
         const isOwn = s.owner === to && !(s.isMigrating && to === source && s.value[source][key] === null)
         if (!isOwn && !(s.isImporting && to === target && (isAsking || bug('asking-not-needed')))) {
           s.redirects[i] += 1
-          // The owner answers ASK, for this command; another node answers MOVED.
+          // The owner answers ASK, which applies to this command only. Any other node answers MOVED.
           s.client[i] = s.owner === to ? { to: target, isAsking: true, done } : { to: s.owner, isAsking: false, done }
           return
         }

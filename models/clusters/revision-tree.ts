@@ -1,6 +1,6 @@
 /**
- * Documents as trees of revisions, which replicas exchange. Of several leaves, all replicas show the same one, so that they agree without talking to each
- * other (CouchDB).
+ * CouchDB replication: a document is a tree of revisions that replicas exchange. Every replica picks the same winning leaf
+ * deterministically, so they agree without coordination.
  */
 import { cell, cells, defineModel, type Id, ids, type Model, perId } from '../../checker/index.ts'
 import { alongLink, links, pairs } from '../parts/links.ts'
@@ -14,11 +14,11 @@ export interface Revision {
 export type Tree = readonly Revision[]
 
 interface Client {
-  /** The replica that it has read from, and will write to. */
+  /** The replica that the client read from and will write to. */
   readonly at: Id | null
   readonly seen: number
   readonly isDone: boolean
-  /** Whether the replica took its update. */
+  /** Whether the replica accepted the client's update. */
   readonly isTaken: boolean
 }
 
@@ -49,7 +49,7 @@ export const revisionTree: Model = defineModel({
     },
   },
   state: (c) => ({
-    /** In the order of their ids, or of their arrival where that matters. */
+    /** Each replica's revisions, sorted by ID, or in arrival order with the bug `newest-arrival-wins`. */
     tree: cells<Tree>(c.replicas, [first]),
     client: cells<Client>(c.clients, { at: null, seen: 0, isDone: false, isTaken: false }),
     purges: cell(c.purges),
@@ -93,7 +93,7 @@ export const revisionTree: Model = defineModel({
         when: (s) => s.purges > 0 && leaves(s.tree[0]).length > 1,
         then: (s) => {
           s.purges = 0
-          // Otherwise the losers are merged into the winner, which changes nothing here.
+          // Without the bug, the losers are merged into the winner, which has no effect in this model.
           if (!bug('losers-dropped')) return
           const losers = leaves(s.tree[0]).filter(({ id }) => id !== shown(s.tree[0], false))
           for (const at of ids(c.replicas)) s.tree[at] = s.tree[at].filter((revision) => !losers.some(({ id }) => id === revision.id))
@@ -136,7 +136,7 @@ function isLeaf(tree: Tree, id: number): boolean {
   return tree.some((revision) => revision.id === id) && !tree.some(({ parent }) => parent === id)
 }
 
-/** The revision that a replica shows: the longest branch wins, and of equally long ones the greatest id. */
+/** Returns the ID of the winning revision: the deepest leaf, with ties broken by the greatest ID. */
 export function shown(tree: Tree, isByArrival: boolean): number {
   const deepest = (a: Revision, b: Revision): Revision => (b.depth > a.depth || (b.depth === a.depth && b.id > a.id) ? b : a)
   const winner = isByArrival ? leaves(tree).at(-1) : tree.reduce(deepest)

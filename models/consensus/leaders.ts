@@ -1,4 +1,7 @@
-/** What a new leader takes over from a majority, in three protocols. It hears from that majority at once; then replicas copy its log entry by entry. */
+/**
+ * Leader change in Multi-Paxos, Viewstamped Replication and ZAB. A new leader builds its log from a majority in one atomic step, and
+ * followers then copy it entry by entry.
+ */
 import { cell, cells, defineModel, everyOf, type Id, ids, type Model, perId } from '../../checker/index.ts'
 import { instancesOf, violating } from '../parts/bugs.ts'
 import { links } from '../parts/links.ts'
@@ -6,9 +9,9 @@ import { links } from '../parts/links.ts'
 type ReplicaLog = { readonly term: number; readonly value: number }[]
 
 interface Replica {
-  /** The last term in which it has voted. */
+  /** The last term in which the replica voted. */
   promised: number
-  /** The term of the leader whose log it has. */
+  /** The term of the leader whose log the replica has adopted. */
   followed: number
   log: ReplicaLog
 }
@@ -64,12 +67,12 @@ export const leaders: Model = defineModel({
     replica: cells(3, follower(0, [])),
     leader: cell<Id | null>(null),
     term: cell(0),
-    /** By slot, every value that a follower has had from its leader: with the leader, that is a majority. */
+    /** For each slot, every value that a follower has copied from a leader. A follower and its leader form a majority. */
     chosen: cell(Array.from({ length: c.slots }, (): number[] => [])),
     losses: cell(c.losses),
   }),
   actions: (on, c, bug) => ({
-    /** Replica i leads, by its own vote and that of j. */
+    /** Replica i becomes the leader with its own vote and that of j. */
     lead: on.action({
       each: links(3),
       when: (s) => s.term < c.terms,
@@ -104,7 +107,7 @@ export const leaders: Model = defineModel({
         if (!isLate) for (const [at, { value }] of copied.entries()) if (!s.chosen[at]?.includes(value)) s.chosen[at]?.push(value)
       },
     }),
-    /** It recovers from the others before it takes part. */
+    /** The replica recovers its state from the leader before it participates again. */
     loseMemory: on.action({
       each: ids(3),
       when: (s, i) => s.losses > 0 && i !== s.leader,
@@ -133,7 +136,7 @@ export const leaders: Model = defineModel({
   }),
 })
 
-/** Multi-Paxos: for each slot, the latest vote, which counts as one of the new term. */
+/** Multi-Paxos: takes the highest-term vote for each slot and proposes it again in the new term. */
 function latestVotes(own: Replica, other: Replica, bug: Bugs, term: number): ReplicaLog {
   return ids(Math.max(own.log.length, other.log.length)).map((at) => {
     const [latest] = [own, other].flatMap(({ log }) => log[at] ?? []).sort((a, b) => b.term - a.term)
@@ -141,7 +144,7 @@ function latestVotes(own: Replica, other: Replica, bug: Bugs, term: number): Rep
   })
 }
 
-/** Viewstamped Replication and ZAB: the log of the replica that has followed the latest leader, and has more of it. */
+/** Viewstamped Replication and ZAB: returns the log of the replica that followed the later leader, or the longer log on a tie. */
 function latestLog(own: Replica, other: Replica, bug: Bugs): ReplicaLog {
   const latest = ({ followed, log }: Replica): number => (bug('elected-by-last-entry') ? (log.at(-1)?.term ?? 0) : followed)
   const terms = bug('longest-log') ? 0 : latest(other) - latest(own)

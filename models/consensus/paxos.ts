@@ -1,5 +1,5 @@
 /**
- * Paxos for one value. Messages are a set that only grows, so that any may be late, lost or repeated, as in Lamport's specification.
+ * Single-decree Paxos. As in Lamport's specification, sent messages form a set that only grows, which models delay, loss and duplication.
  *
  * Source: Lamport, The Part-Time Parliament, ACM TOCS 1998, and his specification Paxos.tla.
  */

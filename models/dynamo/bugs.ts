@@ -1,4 +1,4 @@
-/** Published mistakes. Each is a switch in the model, and the checker must find that it breaks the named property. */
+/** Known bugs from the literature. Each is a switch in the model, and the checker must find a violation of the named property. */
 import type { Bug } from '../../checker/index.ts'
 
 type BugName =
@@ -14,7 +14,7 @@ type BugName =
   | 'buffered-writes'
   | 'virtual-nodes-counted-twice'
 
-/** Tells whether a bug is switched on. */
+/** Returns whether a bug is switched on. */
 export type DynamoBugs = (name: BugName) => boolean
 
 const oneOfTwo = { nodes: 2, N: 2, R: 1, W: 1 }

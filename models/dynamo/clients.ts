@@ -1,4 +1,4 @@
-/** What clients do: some write, one may delete what there is, others only read. */
+/** Client workloads: writers, the first of which may end with a deletion, and readers. */
 import type { Client } from '../parts/clients.ts'
 import type { DynamoRequest } from './request.ts'
 import type { KeyVersions } from './versions.ts'
@@ -6,13 +6,13 @@ import type { KeyVersions } from './versions.ts'
 export interface KeyOperation {
   readonly f: 'write' | 'read'
   readonly key: number
-  /** The number of the write, which is also what it writes; 0 of a read. */
+  /** The write's unique number, which is also the value written. 0 for a read. */
   readonly write: number
   readonly isDelete: boolean
 }
 
 export interface DynamoClient extends Client {
-  /** What it has read and not yet written anew: the context of its next put. */
+  /** The versions returned by the client's last get: the context of its next put. */
   context: KeyVersions
   request: DynamoRequest | null
 }
@@ -27,7 +27,7 @@ export interface Programs {
   readonly reads: number
 }
 
-/** The operations of a client, in its order: writers first. With `context`, each write is of what its client has read before. */
+/** Returns a client's operations in order. The first `c.writers` clients are writers. With `context`, a read precedes each write. */
 export function programOf(client: number, c: Programs): readonly KeyOperation[] {
   const key = client % c.keys
   const read: KeyOperation = { f: 'read', key: client < c.writers ? key : 0, write: 0, isDelete: false }

@@ -1,7 +1,7 @@
 /**
- * What coordinators do (the paper, section 4.5). A get gathers the versions of R nodes. A put makes a version, and is acknowledged
- * once W nodes have it, the coordinator among them. What a get is about to return may be stored in the same way first (Attiya,
- * Bar-Noy & Dolev, JACM 1995), and a put may ask R nodes for the newest timestamp first (Lynch & Shvartsman, FTCS 1997).
+ * Request coordination (the paper, section 4.5). A get collects versions from R nodes. A put creates a version and is acknowledged once W
+ * nodes, including the coordinator, have stored it. Optionally, a get writes its result back to W nodes before returning (Attiya, Bar-Noy &
+ * Dolev, JACM 1995), and a put first queries R nodes for the newest timestamp (Lynch & Shvartsman, FTCS 1997).
  */
 import { type Call, type FamilyView, type Id, ids, type Party, type StepTaken } from '../../checker/index.ts'
 import { next, requests } from '../parts/clients.ts'
@@ -14,29 +14,32 @@ import { placesOf, type Reach, type ReplicaSlot, votesOf } from './ring.ts'
 import type { DynamoDraft, DynamoSetting, DynamoState } from './state.ts'
 import { clockOf, type KeyVersion, type KeyVersions, seenIn, timeOf } from './versions.ts'
 
-/** What a client asks of whom. */
+/** A client operation and the node that is to coordinate it. */
 export interface Asking {
   readonly operation: KeyOperation
   readonly coordinator: Id
 }
 
 export interface Coordinating {
-  /** What a client can ask next: a node that keeps the key, as far as that node knows who is there. */
+  /** Returns the client's next operation, paired with each eligible coordinator: a live node that considers itself a replica of the key. */
   readonly askable: (s: DynamoState, i: Id) => readonly Asking[]
   readonly ask: (s: DynamoDraft, i: Id, asking: Asking) => void
-  /** Who has still to tell the coordinator what it has, and can. */
+  /** Returns the reachable replicas that have not yet answered client `i`'s coordinator. */
   readonly answering: (s: DynamoState, i: Id) => readonly Id[]
   readonly answer: (s: DynamoDraft, i: Id, from: Id) => void
-  /** Who has still to be sent what is to be stored, and can be reached. */
+  /** Returns the reachable replicas that have not yet been sent the versions to store. */
   readonly sendable: (s: DynamoState, i: Id) => readonly ReplicaSlot[]
   readonly send: (s: DynamoDraft, i: Id, place: ReplicaSlot) => void
-  /** A node has stored what this coordinator sent. */
+  /** Records that node `by` has stored a put from this coordinator. */
   readonly stored: (s: DynamoDraft, coordinator: Id, by: Id, put: Put) => void
-  /** The coordinator is no more: nobody will know what becomes of its requests. */
+  /** Abandons all requests of a failed coordinator. Their outcome is indeterminate. */
   readonly lost: (s: DynamoDraft, coordinator: Id) => void
 }
 
-/** @param list the preference list */
+/**
+ * Creates the coordinator's transitions.
+ * @param list the preference list
+ */
 export function coordinating(c: DynamoSetting, list: readonly Id[], bug: DynamoBugs): Coordinating {
   const clients = ids(c.writers + c.readers)
   const programs = clients.map((i) => programOf(i, c))
@@ -44,7 +47,7 @@ export function coordinating(c: DynamoSetting, list: readonly Id[], bug: DynamoB
   const places = (s: Reach, coordinator: Id): readonly ReplicaSlot[] => placesOf(s, c, coordinator, list)
   const votes = (nodes: readonly Id[]): number => votesOf(nodes, c, list)
 
-  /** The coordinator makes a new version, and has it stored. */
+  /** Creates a new version at the coordinator and starts replicating it. */
   const makeVersion = (s: DynamoDraft, i: Id, time: number): void => {
     const request = s.client[i].request as DynamoRequest
     const { key, write, isDelete } = operationOf(s, i)
@@ -53,11 +56,11 @@ export function coordinating(c: DynamoSetting, list: readonly Id[], bug: DynamoB
     const clock = c.versions === 'lww' ? { time } : clockOf(seenIn(s.client[i].context), dot, bug)
     const version: KeyVersion = { write, isTombstone: isDelete, clock }
     tellMade(s, request, c)
-    // Its siblings go with it: so whoever has a version has seen all that the same node had made before.
+    // Siblings are sent along, so a node that has a version has also seen every earlier version by the same coordinator.
     store(s, i, combined(read(node, key), [version], bug), [])
   }
 
-  /** Has W nodes store these versions, which some of them already hold. The coordinator does so at once, if it keeps the key. */
+  /** Starts storing `versions` on W nodes. `holders` already have them. The coordinator stores them at once if it is a replica. */
   const store = (s: DynamoDraft, i: Id, versions: KeyVersions, holders: readonly Id[]): void => {
     const request = s.client[i].request as DynamoRequest
     const { coordinator } = request
@@ -81,7 +84,7 @@ export function coordinating(c: DynamoSetting, list: readonly Id[], bug: DynamoB
     if (phase.is === 'storing' && votes(phase.stored) >= c.W) end(s, i, phase.versions)
   }
 
-  /** The client has its answer. */
+  /** Completes the client's request. */
   const end = (s: DynamoDraft, i: Id, versions: KeyVersions): void => {
     const operation = operationOf(s, i)
     const { answers, request } = s.client[i]
@@ -90,7 +93,7 @@ export function coordinating(c: DynamoSetting, list: readonly Id[], bug: DynamoB
     tellEnd(s, i, operation, request as DynamoRequest, versions, c)
   }
 
-  /** R nodes have answered: the get returns, or has what it is going to return stored first; the put knows the newest timestamp. */
+  /** Continues after R answers: a put takes the next timestamp, and a get either returns or writes its result back first. */
   const collected = (s: DynamoDraft, i: Id, result: KeyVersions, holders: readonly Id[]): void => {
     const { f, key } = operationOf(s, i)
     const { coordinator } = s.client[i].request as DynamoRequest
@@ -102,7 +105,7 @@ export function coordinating(c: DynamoSetting, list: readonly Id[], bug: DynamoB
     }
   }
 
-  /** Section 5, "read repair": whoever has answered with less, or is going to, gets what was returned. */
+  /** Section 5, read repair: sends the returned versions to every reachable replica that is stale. */
   const repair = (s: DynamoDraft, coordinator: Id, key: number, versions: KeyVersions): void => {
     for (const { node, for: owner } of places(s, coordinator)) {
       if (!isNews(read(s.server[node], key), versions, bug)) continue
@@ -166,7 +169,7 @@ export function coordinating(c: DynamoSetting, list: readonly Id[], bug: DynamoB
   }
 }
 
-/** For pictures: what clients and coordinators, and nodes and coordinators, tell each other at once. Whose coordinator is lost is not answered. */
+/** Returns the exchanges that bypass the network in this step, for diagrams. A client whose coordinator fails gets no reply. */
 export function exchanges(before: FamilyView<DynamoClient>, after: FamilyView<DynamoClient>, { action, args }: StepTaken): Call[] {
   if (action === 'crash' || action === 'loseDisk') return []
   const coordinatorOf = (i: number): Party => ['node', before[i]?.request?.coordinator ?? (args[1] as unknown as Asking).coordinator]

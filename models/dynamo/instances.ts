@@ -1,15 +1,15 @@
-/** Checked instances: what a configuration promises holds in every state, what it does not is shown, and each known bug breaks a promise. */
+/** Checked instances: the guarantees of each configuration, counterexamples to those it lacks, and a violation for each known bug. */
 import type { Instance } from '../../checker/index.ts'
 import { bugs } from './bugs.ts'
 
 const two = { nodes: 2, N: 2, R: 1, W: 2 }
 const siblings = { versions: 'vector', writers: 2, readers: 0 }
-/** A client deletes what it has read, and nodes drop the tombstone. */
+/** A client deletes the value that it read, and nodes garbage-collect the tombstone. */
 const collected = { ...two, versions: 'vector', writes: 2, context: true, deletes: true, collection: true, judge: 'durability' }
-/** Two nodes keep the key, and a third one may stand in for one of them. */
+/** Two replicas and a third node that can stand in for either. */
 const sloppy = { nodes: 3, N: 2, R: 1, W: 1, quorum: 'sloppy' }
 
-/** R + W > N, and what reads return is stored before: atomic, if timestamps are in the order of the writes. */
+/** R + W > N with write-back of reads is atomic, provided that timestamps follow the order of the writes. */
 const atomic: readonly Instance[] = [
   { expect: 'holds', distinct: 304, generated: 988, depth: 7 },
   { constants: { reads: 2, readRepair: 'sync' }, expect: 'holds', distinct: 1_568, generated: 5_422, depth: 10 },
@@ -33,14 +33,14 @@ const atomic: readonly Instance[] = [
   { constants: { R: 3, W: 1, reads: 2 }, expect: 'holds', distinct: 1_473, generated: 3_946, depth: 12 },
 ]
 
-/** Weaker promises of what clients read. */
+/** Weaker read guarantees. */
 const sessions: readonly Instance[] = [
   { constants: { reads: 2, readRepair: 'sync', judge: 'sessions' }, expect: 'holds', distinct: 1_400, generated: 4_882, depth: 11 },
   { constants: { writes: 3, context: true, readers: 0, judge: 'sessions' }, expect: 'holds', distinct: 1_411, generated: 4_906, depth: 19 },
   { constants: { reads: 2, readRepair: 'async', judge: 'freshness' }, expect: 'holds', distinct: 1_827, generated: 6_562, depth: 10 },
   { constants: { partitions: 1, judge: 'freshness' }, expect: 'holds', distinct: 1_973, generated: 6_727, depth: 9 },
 
-  // Of reads that return siblings.
+  // Reads that return siblings.
   {
     constants: { versions: 'vector', writes: 2, context: true, judge: 'sessions' },
     expect: 'holds',
@@ -65,7 +65,7 @@ const sessions: readonly Instance[] = [
   { constants: { nodes: 2, N: 1, R: 1, W: 1, quorum: 'sloppy', suspicions: 1, judge: 'freshness' }, expect: 'freshReads', depth: 5 },
 ]
 
-/** What becomes of writes. */
+/** Durability of writes. */
 const durability: readonly Instance[] = [
   { constants: { ...siblings, context: true, judge: 'durability' }, expect: 'holds', distinct: 1_264, generated: 3_649, depth: 13 },
   { constants: { ...siblings, ...sloppy, crashes: 1, judge: 'durability' }, expect: 'holds', distinct: 635, generated: 1_215, depth: 9 },
@@ -84,7 +84,7 @@ const durability: readonly Instance[] = [
     depth: 15,
     isSlow: true,
   },
-  // Tombstones are dropped by one node after the other, until none is left; who reads meanwhile brings nothing back.
+  // Nodes drop their tombstones one by one, and a concurrent read resurrects nothing.
   { constants: { ...collected, W: 1, readers: 0, antiEntropy: true }, expect: 'holds', distinct: 125, generated: 269, depth: 13 },
   {
     constants: { ...collected, R: 2, antiEntropy: true, readRepair: 'async' },
@@ -112,7 +112,7 @@ const durability: readonly Instance[] = [
   { constants: { ...two, writes: 2, readers: 0, skew: 2, judge: 'durability' }, expect: 'durability', depth: 5 },
 ]
 
-/** What becomes of replicas, and of clients during faults. */
+/** Convergence of replicas and availability during faults. */
 const progress: readonly Instance[] = [
   {
     constants: { ...siblings, ...sloppy, partitions: 1, antiEntropy: true, judge: 'convergence' },
@@ -162,7 +162,7 @@ const broken: readonly Instance[] = [
   { bugs: ['virtual-nodes-counted-twice'], expect: 'durability', depth: 3 },
 ]
 
-/** Without the bug, at the constants that show it. */
+/** The constants of each bug with the bug switched off. */
 const mended: readonly Instance[] = [
   { constants: at('clock-without-dot'), expect: 'holds', distinct: 5, generated: 5, depth: 3 },
   { constants: at('clock-truncated'), expect: 'holds', distinct: 58, generated: 93, depth: 9 },

@@ -1,19 +1,19 @@
 /**
- * Hash trees over the keys of a range (the paper, section 4.7). Two nodes compare their roots; where the hashes differ, they go on
- * with the children, until they come to the leaves that are out of sync. What is equal is not transferred.
+ * Merkle trees over the keys of a range (the paper, section 4.7). Two nodes compare roots and descend into differing subtrees until they
+ * reach the leaves that are out of sync.
  *
- * A hash stands for the content that it is made of: two are equal iff that is.
+ * A hash is modelled by the content itself, so there are no collisions.
  */
 
-/** Of the leaves of a sub-tree, in order; the hash of a leaf is made of what a node keeps of a key. */
+/** The hash of a leaf (a key's content) or of a subtree (its leaves in order). */
 type Hash = string
 
-/** The keys in which two nodes differ. */
+/** Returns the indices of the leaves that differ. */
 export function differing(mine: readonly unknown[], theirs: readonly unknown[]): number[] {
   return descend(mine.map(leaf), theirs.map(leaf), 0)
 }
 
-/** Enters a sub-tree, the first of whose leaves has this number, only where its hashes differ. */
+/** Returns the differing leaves of a subtree whose first leaf has index `first`. */
 function descend(mine: readonly Hash[], theirs: readonly Hash[], first: number): number[] {
   if (root(mine) === root(theirs)) return []
   if (mine.length <= 1) return [first]

@@ -1,4 +1,4 @@
-/** One storage node: what it keeps on its disk, and the rules by which that changes. */
+/** The persistent state of a storage node and the operations on it. */
 import type { Id } from '../../checker/index.ts'
 import type { CrashableNode } from '../parts/failures.ts'
 import type { DynamoBugs } from './bugs.ts'
@@ -6,11 +6,11 @@ import { differing } from './merkle-tree.ts'
 import { areSame, type KeyVersions, merge, seenIn, writesOf } from './versions.ts'
 
 export interface Node extends CrashableNode {
-  /** By key, what it keeps as one of the N nodes that the key belongs to. */
+  /** The versions that the node stores as one of the N replicas, by key. */
   held: KeyVersions[]
-  /** What it keeps for others, until they are back: by whom it is for, and key. */
+  /** Hinted replicas held for unreachable nodes, sorted by intended recipient and key. */
   hints: readonly Hint[]
-  /** What it is called in clocks. With what it kept, a node also loses its name: its count would begin anew. */
+  /** The node's name in vector clocks. It changes when the node loses data, because its counter then restarts. */
   name: number
 }
 
@@ -21,11 +21,11 @@ export interface Hint {
   readonly versions: KeyVersions
 }
 
-/** What nodes send to each other: versions of a key to keep. They come from a write, from the repair of a read, or from a hint. */
+/** A message with versions to store, sent for a write, a read repair or a hinted handoff. */
 export interface Put {
   readonly key: number
   readonly versions: KeyVersions
-  /** For whom it is, if the recipient only stands in. */
+  /** The intended recipient if the receiver is a stand-in, otherwise null. */
   readonly for: Id | null
 }
 
@@ -33,13 +33,13 @@ export function newNode(node: Id, keys: number): Node {
   return { isUp: true, held: Array.from({ length: keys }, () => []), hints: [], name: node }
 }
 
-/** Everything that a node has of a key, whomever it is for. */
+/** Returns all the node's versions of a key, including hinted ones. */
 export function read({ held, hints }: Node, key: number): KeyVersions {
   const own = held[key] ?? []
   return hints.filter((hint) => hint.key === key).reduce((all, { versions }) => merge(all, versions), own)
 }
 
-/** A node keeps what it is sent: on its own account, or with a hint. */
+/** Stores a put, as a regular replica or as a hint. */
 export function keep(node: Node, { key, versions, for: owner }: Put, bug: DynamoBugs): void {
   if (owner === null) {
     node.held[key] = kept(node.held[key] ?? [], versions, bug)
@@ -51,7 +51,7 @@ export function keep(node: Node, { key, versions, for: owner }: Put, bug: Dynamo
   node.hints = [...node.hints.filter((other) => !isIt(other)), hint].sort((a, b) => a.for - b.for || a.key - b.key)
 }
 
-/** What is left of what was there and what comes. */
+/** Merges incoming versions into stored ones, subject to the bugs that are switched on. */
 export function combined(mine: KeyVersions, theirs: KeyVersions, bug: DynamoBugs): KeyVersions {
   if (bug('last-message-wins')) return theirs
   const areTiesBroken = !bug('ties-unbroken')
@@ -59,48 +59,48 @@ export function combined(mine: KeyVersions, theirs: KeyVersions, bug: DynamoBugs
   return merge(mine, theirs, siblings, areTiesBroken)
 }
 
-/** Whether it would change what the node keeps. */
+/** Returns whether storing `theirs` would change `mine`. */
 export function isNews(mine: KeyVersions, theirs: KeyVersions, bug: DynamoBugs): boolean {
   return !areSame(mine, kept(mine, theirs, bug))
 }
 
-/** How many versions of what it keeps of a key a node has made under its name. */
+/** Returns the highest counter under the node's name in its versions of the key. */
 export function countOf(node: Node, key: number): number {
   return seenIn(read(node, key))[node.name] ?? 0
 }
 
-/** Once a hint is delivered. What a node made under its name may go with it, so its name does. */
+/** Deletes a delivered hint. The hint may hold the node's highest counter, so the node takes a new name. */
 export function forgetHint(node: Node, hint: Hint, c: Naming, bug: DynamoBugs): void {
   node.hints = node.hints.filter((other) => other.for !== hint.for || other.key !== hint.key)
   rename(node, c, bug)
 }
 
-/** Whether a node has nothing of a key but that it was deleted. */
+/** Returns whether the node has only tombstones for the key. */
 export function isDeleted(node: Node, key: number): boolean {
   const versions = node.held[key] ?? []
   return versions.length > 0 && versions.every(({ isTombstone }) => isTombstone)
 }
 
-/** What a node has of a key is dropped, and its name only with what it made under that. */
+/** Drops the node's versions of a key. The node takes a new name if its name occurs in their clocks. */
 export function forget(node: Node, key: number, c: Naming, bug: DynamoBugs): void {
   const isMaker = node.name in seenIn(node.held[key] ?? [])
   node.held[key] = []
   if (isMaker) rename(node, c, bug)
 }
 
-/** A disk is lost. */
+/** Erases the node's disk. */
 export function forgetAll(node: Node, c: Naming, bug: DynamoBugs): void {
   node.held = node.held.map(() => [])
   node.hints = []
   rename(node, c, bug)
 }
 
-/** The keys in which the hash trees of two nodes differ. */
+/** Returns the keys in which the Merkle trees of two nodes differ. */
 export function differingKeys(one: Node, other: Node): number[] {
   return differing(one.held.map(writesOf), other.held.map(writesOf))
 }
 
-/** With last-writer-wins, nodes need no names. */
+/** The constants needed to rename a node. Names are unused with last-writer-wins. */
 interface Naming {
   readonly nodes: number
   readonly versions: 'lww' | 'vector'

@@ -1,4 +1,4 @@
-/** What the properties ask of a state. */
+/** State predicates used by the properties. */
 import { type Id, ids } from '../../checker/index.ts'
 import type { DynamoBugs } from './bugs.ts'
 import type { DynamoClient } from './clients.ts'
@@ -7,7 +7,7 @@ import { isHealthy, placesOf } from './ring.ts'
 import type { DynamoSetting, DynamoState } from './state.ts'
 import { includes, merge, valuesOf } from './versions.ts'
 
-/** What the nodes show that keep a key; and, where another one keeps something for one of them, what that one would show if it had it. */
+/** Returns the visible values of each replica, plus, for each undelivered hint, the values that its recipient would have after handoff. */
 export function shownBy(s: DynamoState, owners: readonly Id[]): readonly (readonly number[][])[] {
   const held = owners.map((i) => s.server[i].held)
   const hinted = s.server.flatMap(({ hints }) =>
@@ -16,7 +16,7 @@ export function shownBy(s: DynamoState, owners: readonly Id[]): readonly (readon
   return [...held, ...hinted].map((content) => content.map((versions) => [...valuesOf(versions)]))
 }
 
-/** Whether a write is on some node, or on its way to one. */
+/** Returns whether a write is stored on some node or in flight to one. */
 export function isKept(s: DynamoState, write: number): boolean {
   return s.server.some(
     (node, i) =>
@@ -26,8 +26,8 @@ export function isKept(s: DynamoState, write: number): boolean {
 }
 
 /**
- * Whether all that keep a key hold what this one does, or more, or have dropped it already, and nobody can bring back anything older:
- * nothing is on its way or kept for somebody, and no request is open that may remember it.
+ * Returns whether node `i` can safely drop its tombstones for `key`: every replica has them or has already dropped the key, and no message,
+ * hint or open request could restore an older version.
  */
 export function isEverywhere(s: DynamoState, owners: readonly Id[], i: Id, key: number): boolean {
   if (s.net.size > 0 || s.client.some(({ isWaiting }) => isWaiting) || s.server.some(({ hints }) => hints.length > 0)) return false
@@ -36,7 +36,7 @@ export function isEverywhere(s: DynamoState, owners: readonly Id[], i: Id, key: 
   return others.every((versions) => versions.length === 0 || these.every(({ write }) => includes(versions, write)))
 }
 
-/** Nobody waits, nothing is on its way, and there is nothing left for hinted handoff and anti-entropy to do. */
+/** Returns whether there are no open requests or messages, and hinted handoff and anti-entropy have nothing left to do. */
 export function isQuiet(s: DynamoState, owners: readonly Id[], c: DynamoSetting, bug: DynamoBugs): boolean {
   if (s.net.size > 0 || s.client.some(({ isWaiting }) => isWaiting)) return false
   if (c.handoff && s.server.some(({ hints }) => hints.length > 0)) return false
@@ -47,7 +47,7 @@ export function hasNewsFor(from: Node, to: Node, bug: DynamoBugs): boolean {
   return from.held.some((versions, key) => isNews(to.held[key] ?? [], versions, bug))
 }
 
-/** Whether the request of a client can be answered by those that can be reached now. */
+/** Returns whether the client's request can reach its quorum with the nodes that are reachable now. */
 export function canBeHelped(s: DynamoState, { request }: DynamoClient, c: DynamoSetting, list: readonly Id[]): boolean {
   if (request === null) return false
   const { phase, coordinator } = request

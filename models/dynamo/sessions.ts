@@ -1,37 +1,38 @@
 /**
- * Session guarantees (Terry, Demers, Petersen, Spreitzer, Theimer & Welch, Session guarantees for weakly consistent replicated data,
- * PDIS 1994) of reads that return siblings. A version *descends* from the write that made it, from those that its client had been shown
- * in the get before (the context of its put), and from those that these descend from. A set of siblings *includes* a write iff one of
- * them descends from it: it is there, or somebody who was shown it has replaced it. Then
+ * Session guarantees for reads that return siblings (Terry, Demers, Petersen, Spreitzer, Theimer & Welch, Session guarantees for weakly
+ * consistent replicated data, PDIS 1994).
  *
- * - read your writes: a read includes all writes of its session that had been acknowledged;
- * - monotonic reads: it includes all that earlier reads of its session included;
- * - monotonic writes: whatever read includes a write includes those that its session had written before;
- * - writes follow reads: whatever read includes a write includes what its session had read before.
+ * A version *descends* from the write that created it and, transitively, from the writes in the context of that put. A set of siblings
+ * *includes* a write iff one of them descends from it. The guarantees are:
  *
- * That one write comes before another is as much as to say that it does not replace it; siblings do not, whichever came first.
- * What descends from what is told by the clients, and not by clocks, which may be wrong. A client whose request was lost goes on in a new
- * session, as the monitors of registers have it.
+ * - read your writes: a read includes all acknowledged writes of its session;
+ * - monotonic reads: a read includes everything that earlier reads of its session included;
+ * - monotonic writes: a read that includes a write includes the earlier writes of that write's session;
+ * - writes follow reads: a read that includes a write includes everything that its session had read before.
+ *
+ * "Ordered before" only requires that the earlier write does not replace the later one, so siblings satisfy either order. Descent is
+ * derived from client contexts, because vector clocks may be wrong. As in the register monitors, a client starts a new session after an
+ * indeterminate request.
  */
 
 interface Session {
   readonly process: number
-  /** Its writes that have been acknowledged. */
+  /** The session's acknowledged writes. */
   readonly own: Writes
-  /** What its reads included. */
+  /** The writes included in the session's reads. */
   readonly seen: Writes
 }
 
 interface Write {
   readonly write: number
-  /** The other writes that its version descends from. */
+  /** The other writes that this version descends from. */
   readonly past: Writes
-  /** What its session had written and read before. */
+  /** The session's `own` and `seen` at the time of the write. */
   readonly own: Writes
   readonly seen: Writes
 }
 
-/** In their order, so that equal sets are equal values. */
+/** A set of write numbers, sorted so that equal sets are equal values. */
 type Writes = readonly number[]
 
 type SessionGuarantee = 'readYourWrites' | 'monotonicReads' | 'monotonicWrites' | 'writesFollowReads'
@@ -39,7 +40,7 @@ type SessionGuarantee = 'readYourWrites' | 'monotonicReads' | 'monotonicWrites' 
 export interface SiblingsValue {
   readonly sessions: readonly Session[]
   readonly writes: readonly Write[]
-  /** How guarantees were broken. */
+  /** The first violation of each guarantee. */
   readonly broken: Readonly<Partial<Record<SessionGuarantee, string>>>
 }
 
@@ -49,18 +50,18 @@ export interface SiblingsMonitor {
   readonly name: string
   readonly initial: SiblingsValue
   readonly events: {
-    /** A client asks for a write, having been shown the versions of its context. */
+    /** A client starts a write with the given context. */
     readonly write: (value: SiblingsValue, process: number, write: number, context: Writes) => SiblingsValue
     readonly written: (value: SiblingsValue, process: number, write: number) => SiblingsValue
     /** A read returns these siblings. */
     readonly read: (value: SiblingsValue, process: number, siblings: Writes) => SiblingsValue
-    /** Nobody will know what becomes of the request. */
+    /** The client's request has an indeterminate outcome, which ends its session. */
     readonly lost: (value: SiblingsValue, process: number) => SiblingsValue
   }
   readonly questions: Readonly<Record<SessionGuarantee, Question>>
 }
 
-/** Watches the sessions of one key. */
+/** A monitor of the session guarantees for one key. */
 export const siblingSessions: SiblingsMonitor = {
   name: 'sessions that see siblings',
   initial: { sessions: [], writes: [], broken: {} },
@@ -90,7 +91,7 @@ export const siblingSessions: SiblingsMonitor = {
   },
 }
 
-/** What a read of this session breaks that includes these. */
+/** Returns the guarantees violated by a read of this session that includes the writes `now`. */
 function breaches({ writes }: SiblingsValue, { own, seen }: Session, now: Writes): SiblingsValue['broken'] {
   const misses = (some: Writes): number | undefined => some.find((write) => !now.includes(write))
   const there = writes.filter(({ write }) => now.includes(write))
@@ -109,7 +110,7 @@ function breaches({ writes }: SiblingsValue, { own, seen }: Session, now: Writes
   }
 }
 
-/** All that these siblings descend from. */
+/** Returns all writes that the siblings descend from. */
 function included({ writes }: SiblingsValue, siblings: Writes): Writes {
   return union(
     siblings,

@@ -1,9 +1,9 @@
 /**
- * What the configurations promise, side by side.
+ * Tables of the guarantees of each configuration.
  *
- * Atomic are strict quorums with R + W > N whose reads have W nodes store what they return before they do, as long as timestamps are in
- * the order of the writes: one writer, clocks that agree, or timestamps after the newest that R nodes have; and R = N under the same
- * condition, without repair. With clocks that are apart, both are only monotonic. A lost disk takes all of this away, as does a sloppy quorum.
+ * Strict quorums with R + W > N are atomic if reads write their result back to W nodes and timestamps follow the order of the writes (one
+ * writer, synchronized clocks, or timestamps queried from R nodes). R = N is atomic under the same timestamp condition without repair. With
+ * clock skew, both give only monotonic reads. A lost disk or a sloppy quorum voids all of these guarantees.
  */
 import type { Column, Table, Variant } from '../../checker/index.ts'
 
@@ -84,7 +84,7 @@ const twoWriters: Table = {
   },
 }
 
-/** All that a bug would otherwise bring along is said. */
+/** Sets explicitly every constant that a bug's own constants would otherwise supply. */
 const alone = { writers: 1, writes: 1, context: false, deletes: false, antiEntropy: false, readers: 0 }
 const pair = { ...alone, nodes: 2, N: 2, R: 1, W: 2, judge: 'durability' }
 
@@ -238,7 +238,7 @@ const faults: Table = {
   },
 }
 
-/** Two nodes keep the key. */
+/** The base configuration, with two replicas. */
 const shown = { nodes: 2, N: 2, R: 1, W: 2, versions: 'vector', judge: 'sessions', writers: 1, writes: 2, context: true, readers: 0 }
 
 const siblingSessions: Table = {
@@ -267,7 +267,7 @@ const siblingSessions: Table = {
     'monotonic writes, with contexts': { property: 'monotonicWrites', variants: [{ constants: { readers: 1 } }], words: promise },
     'writes follow reads': { property: 'writesFollowReads', variants: [{ constants: { writers: 2 } }], words: promise },
   },
-  // Two clients that read and write twice each are too many states where less is certain.
+  // The null cells have too many states: two clients that each read and write twice.
   expect: {
     'R + W <= N': ['broken', 'broken', 'broken', 'broken', 'broken'],
     'R = 1, W = N': ['kept', 'broken', 'kept', 'kept', 'kept'],

@@ -1,20 +1,19 @@
 /**
- * Versions of a value, and which of them a node keeps (the paper, section 4.4).
+ * Versions of a value and their reconciliation (the paper, section 4.4).
  *
- * With vector clocks, a version covers those that its writer had seen. Versions of which none covers another are siblings: all of them
- * are kept, until a client writes what it has made of them. A version has, beside the clock of what its writer had seen, a name of its
- * own, its dot: the coordinator's name and how many versions that has made (Preguiça, Baquero, Almeida, Fonte & Gonçalves,
- * Dotted version vectors, arXiv 1011.5808, 2010). The paper has the dot inside of the clock; see the bug `clock-without-dot`.
+ * With vector clocks, a version covers the versions that its writer had seen. Versions that do not cover each other are siblings, and all
+ * are stored until a client writes a merged value. Besides the writer's context, each version has a unique dot: the coordinator's name and
+ * counter (Preguiça, Baquero, Almeida, Fonte & Gonçalves, Dotted version vectors, arXiv 1011.5808, 2010). The paper folds the dot into the
+ * clock; see the bug `clock-without-dot`.
  *
- * With last-writer-wins, the version with the greatest timestamp covers all others; of equal timestamps, that of the greater write.
+ * With last-writer-wins, the greatest timestamp covers all others, and the greater write number breaks ties.
  */
 import type { Content } from '../parts/clients.ts'
 import type { DynamoBugs } from './bugs.ts'
 
 export interface KeyVersion {
-  /** Which write made it: no two have the same number. It is also the value that was written. */
+  /** The unique number of the write that created this version, which is also its value. */
   readonly write: number
-  /** Whether it says that the value was deleted. */
   readonly isTombstone: boolean
   readonly clock: Timestamp | DottedClock
 }
@@ -25,7 +24,7 @@ export interface Timestamp {
 
 export interface DottedClock {
   readonly dot: Dot
-  /** What the writer had seen: of each name all versions up to this count. */
+  /** The writer's context: for each node name, all versions up to this counter. */
   readonly seen: VersionVector
 }
 
@@ -36,20 +35,20 @@ export interface Dot {
 
 export type VersionVector = Readonly<Record<string, number>>
 
-/** What a node keeps of a key, in the order of the writes; at most one version with last-writer-wins. */
+/** A node's versions of a key, sorted by write number. Last-writer-wins leaves at most one. */
 export type KeyVersions = readonly KeyVersion[]
 
-/** What becomes of two versions none of which covers the other: both stay, the one that was there, or the one that comes. */
+/** Which of two concurrent versions to retain: both, the stored one or the incoming one. */
 export type Siblings = 'both' | 'mine' | 'theirs'
 
-/** Whether who keeps the one need not keep the other. */
+/** Returns whether `version` makes `other` obsolete. */
 export function covers(one: KeyVersion, other: KeyVersion, areTiesBroken = true): boolean {
   const [a, b] = [one.clock, other.clock]
   if ('time' in a && 'time' in b) return a.time > b.time || (areTiesBroken && a.time === b.time && one.write > other.write)
   return 'seen' in a && 'dot' in b && one.write !== other.write && hasSeen(a.seen, b.dot)
 }
 
-/** All versions of both that no other covers. */
+/** Returns the versions of both lists that no other version covers. */
 export function merge(mine: KeyVersions, theirs: KeyVersions, siblings: Siblings = 'both', areTiesBroken = true): KeyVersions {
   const isCovered = (version: KeyVersion, by: KeyVersions): boolean => by.some((other) => covers(other, version, areTiesBroken))
   const news = theirs.filter((version) => !includes(mine, version.write) && !isCovered(version, mine))
@@ -67,12 +66,12 @@ export function areSame(some: KeyVersions, others: KeyVersions): boolean {
   return some.length === others.length && some.every(({ write }, i) => write === others[i]?.write)
 }
 
-/** What tells one content from another. */
+/** Returns the write numbers, which identify a set of versions. */
 export function writesOf(versions: KeyVersions): readonly number[] {
   return versions.map(({ write }) => write)
 }
 
-/** What somebody has seen who has seen these: the context of a client's next write. */
+/** Returns the version vector that summarizes these versions: the context of a client's next write. */
 export function seenIn(versions: KeyVersions): VersionVector {
   const seen: Record<string, number> = {}
   const add = (name: number | string, count: number): void => {
@@ -86,23 +85,23 @@ export function seenIn(versions: KeyVersions): VersionVector {
   return seen
 }
 
-/** The clock of a version that somebody writes who has seen this. */
+/** Returns the clock of a new version with context `seen`. */
 export function clockOf(seen: VersionVector, { name, count }: Dot, bug: DynamoBugs): DottedClock {
   const kept = bug('clock-truncated') ? Object.fromEntries(Object.entries(seen).filter(([other]) => other === `${name}`)) : seen
   return { dot: { name, count }, seen: bug('clock-without-dot') ? { ...kept, [name]: count } : kept }
 }
 
-/** The greatest timestamp; 0 of nothing. */
+/** Returns the greatest timestamp, or 0 if there is none. */
 export function timeOf(versions: KeyVersions): number {
   return versions.reduce((latest, { clock }) => ('time' in clock ? Math.max(latest, clock.time) : latest), 0)
 }
 
-/** The values that a client is shown. */
+/** Returns the values visible to a client, which excludes tombstones. */
 export function valuesOf(versions: KeyVersions): readonly number[] {
   return versions.filter(({ isTombstone }) => !isTombstone).map(({ write }) => write)
 }
 
-/** The one value that last-writer-wins leaves; none of a key that was deleted, or never written. */
+/** Returns the single value under last-writer-wins, or null if the key is deleted or unwritten. */
 export function valueOf(versions: KeyVersions): Content {
   return valuesOf(versions)[0] ?? null
 }

@@ -1,4 +1,6 @@
-/** Replicas of a chunk of a file (GFS). The one with a lease orders what clients append; a client whose append has failed at some replica appends again. */
+/**
+ * Record append in GFS. The replica that holds the chunk lease orders appends, and a client retries an append that failed at any replica.
+ */
 import { type Bug, cell, cells, defineModel, everyOf, type Id, ids, type Model, perId } from '../../checker/index.ts'
 import { durable } from '../../properties/in-models/convergence.ts'
 import { instancesOf } from '../parts/bugs.ts'
@@ -45,11 +47,11 @@ export const chunks: Model = defineModel({
   bugs,
   state: (c) => ({
     replica: cells<{ isUp: boolean; version: number; records: (number | null)[] }>(c.replicas, { isUp: true, version: 1, records: [] }),
-    /** Of the chunk, as the master knows it: each new lease begins one, which replicas that are down miss. */
+    /** The chunk version at the master. Each new lease increments it, and replicas that are down keep the old one. */
     version: cell(1),
     primaries: cell<Id[]>([0]),
     next: cell(1),
-    /** The record that a primary has put at each of these places, and the replicas that do not have it yet. */
+    /** Appends in progress: the record, the offset that the primary chose, and the replicas that do not have it yet. */
     appends: cell<{ record: number; at: number; missing: Id[] }[]>([]),
     failed: cell<number[]>([]),
     acknowledged: cell<{ record: number; at: number }[]>([]),
@@ -61,7 +63,7 @@ export const chunks: Model = defineModel({
       each: ids(c.replicas),
       by: 'server',
       over: (s, i) => (s.replica[i].isUp ? [...s.failed, ...ids(c.records, 1).slice(s.next - 1, s.next)] : []),
-      /** A primary that misses a replica waits for the master, which leaves that one out of the next version. */
+      /** If an up-to-date replica is down, the primary waits for the master to exclude it from the next version. */
       when: (s, i) =>
         s.primaries.includes(i) &&
         s.appends.length < 2 &&
@@ -103,10 +105,10 @@ export const chunks: Model = defineModel({
         s.failed.push(record)
       },
     }),
-    /** The first server stays. */
+    /** Server 0 never crashes. */
     crash: on.action({ ...crash({ replica: c.replicas }), each: ids(c.replicas - 1, 1), by: 'server' }),
     restart: on.action({ ...restart({ replica: c.replicas }), by: 'server' }),
-    /** The master leaves out the servers that are down: they have an old version from now on. */
+    /** The master grants a new lease. Servers that are down miss the new version and become stale. */
     grant: on.action({
       by: 'master',
       when: (s) => s.version === 1 && s.appends.length === 0,
@@ -117,7 +119,7 @@ export const chunks: Model = defineModel({
       },
     }),
   }),
-  /** The first server stays; with that bug, the second one has a lease, too. */
+  /** Server 0 is the primary. With the bug `two-leases`, so is server 1. */
   symmetry: (c, bug) => ({
     ids: bug('two-leases') ? ids(c.replicas - 2, 2) : ids(c.replicas - 1, 1),
     in: { replica: perId(), primaries: 'ids', appends: { missing: 'ids' } },

@@ -1,4 +1,4 @@
-/** Tasks of a MapReduce job are run again when a worker is slow or gone. Of the attempts, the master lets one commit its output. */
+/** Output commit in MapReduce. A task is re-executed when a worker is slow or has failed, and the master lets one attempt commit. */
 import { cell, cells, defineModel, type Id, ids, type Model } from '../../checker/index.ts'
 
 type At = 'idle' | 'written' | 'committing' | 'done' | 'gone'
@@ -39,9 +39,9 @@ export const mapReduce: Model = defineModel({
   },
   state: (c) => ({
     attempt: cells<At>(c.attempts, 'idle'),
-    /** How many of its files an attempt has renamed. */
+    /** Number of files that each attempt has renamed. */
     renamed: cells(c.attempts, 0),
-    /** Of each file that the job reads, the attempt that it is from. */
+    /** The attempt that produced each output file. */
     output: cells<number | null>(c.files, null),
     /** The attempt that may commit. */
     allowed: cell<Id | null>(null),
@@ -72,7 +72,7 @@ export const mapReduce: Model = defineModel({
       fair: 'weak',
       when: (s, i) => s.attempt[i] === 'committing',
       then: (s, i) => {
-        // The results differ, also in how many files there are.
+        // The task is nondeterministic: attempts differ even in the number of files.
         const files = Math.max(1, c.files - i)
         const isAtomic = !bug('renamed-one-by-one') && !bug('nobody-asked')
         if (isAtomic) for (const file of ids(c.files)) s.output[file] = file < files ? i : null

@@ -1,4 +1,7 @@
-/** A consumer does the work of each record in a log, and commits its offset: before the work, after it or with it. After a crash it goes on from there. */
+/**
+ * A consumer processes the records of a log and commits its offset before, after or atomically with the processing. After a crash it
+ * resumes from the committed offset.
+ */
 import { cell, defineModel, type Model } from '../../checker/index.ts'
 import { noneTwice } from '../parts/repeats.ts'
 import { rowsOf } from '../parts/tables.ts'
@@ -38,14 +41,14 @@ export const consumerOffsets: Model = defineModel({
     log: cell<number[]>([]),
     written: cell(0),
     resends: cell(c.resends),
-    /** What is committed, and the record that the consumer is at. */
+    /** `offset` is the committed offset, and `next` is the consumer's current position. */
     offset: cell(0),
     next: cell(0),
-    /** Whether it has done one of the two: the work, or the commit. */
+    /** Whether exactly one of processing and committing is done for the current record. */
     isHalf: cell(false as boolean),
     effects: cell<number[]>([]),
     crashes: cell(c.crashes),
-    /** The record that an old consumer is still at. */
+    /** The record that a replaced consumer is still processing. */
     zombie: cell<number | null>(null),
     isSuspected: cell(false as boolean),
   }),

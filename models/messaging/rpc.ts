@@ -1,6 +1,6 @@
 /**
- * Remote procedure calls over a network that loses and repeats messages. A client repeats a call until it is answered. The server executes it each time,
- * or remembers what it has answered.
+ * Remote procedure calls over a network that loses and duplicates messages. The client retries a call until it is answered. The server
+ * either executes every copy or filters duplicates.
  */
 import { type Bug, cell, cells, defineModel, type Model, network } from '../../checker/index.ts'
 import { instancesOf } from '../parts/bugs.ts'
@@ -51,13 +51,13 @@ export const rpc: Model = defineModel({
   },
   bugs,
   state: (c) => ({
-    /** The last call that the client has made, and the last one that was answered. */
+    /** IDs of the last call made and the last call answered. */
     asked: cell(0),
     answered: cell(0),
     retries: cell(c.retries),
-    /** How often the server has executed each call. */
+    /** Number of executions of each call, by ID. */
     runs: cells(c.requests + 1, 0),
-    /** The last call that the server remembers. */
+    /** The highest call ID in the server's duplicate request cache. */
     remembered: cell(0),
     restarts: cell(c.restarts),
     net: network<Message>({ nodes: 2, drops: c.drops, duplicates: c.duplicates }),

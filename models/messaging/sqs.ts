@@ -1,11 +1,11 @@
-/** A queue as Amazon SQS has it: who receives a message hides it from the others for a time, after which it comes back unless it was deleted. */
+/** An Amazon SQS queue. A received message is hidden for the visibility timeout, and reappears unless the worker deletes it. */
 import { cell, cells, defineModel, ids, type Model, perId } from '../../checker/index.ts'
 import { noneTwice } from '../parts/repeats.ts'
 import { rowsOf } from '../parts/tables.ts'
 
 interface Message {
   readonly id: number
-  /** The worker that has it, while it is hidden from the others. */
+  /** The worker that received the message, or null while it is visible. */
   readonly hiddenFor: number | null
   readonly receives: number
 }
@@ -71,7 +71,7 @@ export const sqs: Model = defineModel({
       each: ids(c.workers),
       by: 'worker',
       fair: 'weak',
-      /** Of a message group, only the first message can be received. */
+      /** A FIFO queue delivers only the first message of a group. */
       over: (s) => s.queue.flatMap(({ hiddenFor }, at) => (hiddenFor === null && (c.kind === 'standard' || at === 0) ? [at] : [])),
       when: (s, i) => s.worker[i] === null,
       then: (s, i, at) => {

@@ -1,13 +1,12 @@
 /**
- * Peterson's algorithm: two processes enter a critical section one at a time, by shared variables that are only read and
- * written. Each raises its flag, says that it is its own turn to wait, and waits while the other's flag is up and the turn
- * is still its own.
+ * Peterson's mutual exclusion algorithm for two processes, using only reads and writes of shared variables. Each process raises its flag,
+ * sets `turn` to itself, and waits while the other flag is up and `turn` is unchanged.
  *
- * Each action reads or writes one shared variable, save the test of the waiting loop, which reads both at once; Peterson
- * notes that it need not. A process may stay outside for ever; once it has raised its flag, it goes on.
+ * Each action accesses one shared variable, except that the wait loop reads both atomically; Peterson notes that it need not. A process may
+ * stay outside forever, but is weakly fair once it has raised its flag.
  *
- * Source: Peterson, Myths about the mutual exclusion problem, Information Processing Letters 12(3), 1981. The attempts that
- * fail are from Dijkstra, Cooperating sequential processes (EWD 123), 1965, section 2.1.
+ * Source: Peterson, Myths about the mutual exclusion problem, Information Processing Letters 12(3), 1981. The failed attempts are from
+ * Dijkstra, Cooperating sequential processes (EWD 123), 1965, section 2.1.
  */
 import { cell, cells, defineModel, type Id, ids, type Model } from '../../checker/index.ts'
 
@@ -48,16 +47,16 @@ export const peterson: Model = defineModel({
     },
   },
   state: () => ({
-    /** Where each process is in its program. */
+    /** The program counter of each process. */
     at: cells<Place>(2, 'outside'),
-    /** Q1 and Q2: who wants to be inside. */
+    /** Q1 and Q2: whether each process wants to enter. */
     flag: cells(2, false as boolean),
-    /** TURN: who is to wait if both want. */
+    /** TURN: the process that waits if both want to enter. */
     turn: cell<Id>(0),
   }),
   roles: () => ({ process: 2 }),
   actions: (on, _c, bug) => ({
-    /** Q_i := true. Enabled iff the process is outside. No one has to. */
+    /** Q_i := true. Enabled iff the process is outside. Not fair. */
     raise: on.action({
       each: ids(2),
       when: (s, i) => s.at[i] === 'outside',

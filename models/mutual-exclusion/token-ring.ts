@@ -1,9 +1,9 @@
 /**
- * A token ring: nodes on a ring, of which the one that holds the token may be inside its critical section. Who leaves passes
- * the token on, and so does a holder that does not want to be inside.
+ * Token-ring mutual exclusion. Only the token holder may enter its critical section. It passes the token on when it leaves, or if it does
+ * not want to enter.
  *
- * Omitted: that the token is a message, and may be lost; a lost token needs an election (Le Lann, 1977), or a ring that
- * stabilizes by itself (Dijkstra, 1974).
+ * The token is not modelled as a message and cannot be lost. Recovering it would need an election (Le Lann, 1977) or a self-stabilizing
+ * ring (Dijkstra, 1974).
  *
  * Source: Le Lann, Distributed systems: towards a formal approach, IFIP Congress 1977.
  */
@@ -35,13 +35,12 @@ export const tokenRing: Model = defineModel({
     },
   },
   state: (c) => ({
-    /** Who holds the token. */
+    /** The node that holds the token. */
     token: cell<number>(0),
-    /** What each node is up to. */
     node: cells<'outside' | 'wants' | 'inside'>(c.nodes, 'outside'),
   }),
   actions: (on, c, bug) => ({
-    /** Enabled iff the node is outside. No one has to. */
+    /** Enabled iff the node is outside. Not fair. */
     want: on.action({
       each: ids(c.nodes),
       when: (s, i) => s.node[i] === 'outside',
@@ -68,7 +67,7 @@ export const tokenRing: Model = defineModel({
         if (!bug('token-kept') && s.token === i) s.token = (i + 1) % c.nodes
       },
     }),
-    /** Enabled iff the node holds the token and has no use for it. */
+    /** Enabled iff the node holds the token and does not want to enter. */
     pass: on.action({
       each: ids(c.nodes),
       fair: 'weak',
@@ -93,7 +92,7 @@ export const tokenRing: Model = defineModel({
     ),
     tokenComesRound: on.alwaysEventually('node 0 holds the token infinitely often', (s) => s.token === 0),
   }),
-  // n nodes have 3n 2^(n-1) states: n holders, of whom each is in one of 3 places and each other node in one of 2.
+  // n nodes have 3n 2^(n-1) states: n possible holders, 3 phases for the holder and 2 for every other node.
   instances: [
     { constants: { nodes: 2 }, expect: 'holds', distinct: 12, generated: 23, depth: 5 },
     { constants: { nodes: 3 }, expect: 'holds', distinct: 36, generated: 85, depth: 7 },

@@ -1,7 +1,7 @@
-/** Known bugs that are declared together, and what is expected of them. */
+/** Helpers for declaring known bugs and their expected results. */
 import type { Bug, Instance } from '../../checker/index.ts'
 
-/** Bugs that all violate the same property. */
+/** Returns the bugs with `violates` set to `property`. */
 export function violating<Name extends string>(
   property: string,
   bugs: Readonly<Record<Name, Omit<Bug, 'violates'>>>,
@@ -10,12 +10,13 @@ export function violating<Name extends string>(
   return Object.fromEntries(declared) as Record<Name, Bug>
 }
 
-/** How large a model is that holds. */
+/** The size of a state space in which all properties hold. */
 type Size = Pick<Instance, 'distinct' | 'generated' | 'depth' | 'isSlow'>
 
 /**
- * The instances of a model: the defaults; and for each bug, the constants that show it, with the bug and without.
- * @param sizes where each bug is `found`, and the size of the corrected model, unless the bug shows with the defaults
+ * Builds a model's instances: the defaults and, for each bug, one instance with the bug and one with its constants but without it.
+ * @param sizes for each bug, the depth at which it is `found` and the size of the correct model. Omit `distinct` to skip the instance
+ * without the bug.
  */
 export function instancesOf<Name extends string>(
   defaults: Size,

@@ -1,11 +1,11 @@
-/** Clients of a register, each of which does one operation after the other. */
+/** Sequential clients of a register. */
 import type { Call, Party } from '../../checker/index.ts'
 
-/** The value of a register that nobody has written is null. */
+/** A register value. `null` means never written. */
 export type Content = number | null
 
 export interface Client {
-  /** How many of its operations have been answered. */
+  /** Number of completed operations. */
   answers: number
   isWaiting: boolean
 }
@@ -17,7 +17,7 @@ export interface RegisterOperation {
   readonly value: Content
 }
 
-/** Client i writes i + 1, so that no two write the same. */
+/** Returns the write of client i. It writes i + 1, so all written values are distinct. */
 export function write(client: number): RegisterOperation {
   return { f: 'write', value: client + 1 }
 }
@@ -26,7 +26,7 @@ export function reads(count: number): readonly RegisterOperation[] {
   return Array.from({ length: count }, () => ({ f: 'read', value: null }))
 }
 
-/** What a client does next; nothing while it waits, and once it is done. */
+/** Returns the client's next operation as a one-element list, or an empty list if it is waiting or finished. */
 export function next<O>({ answers, isWaiting }: Client, operations: readonly O[]): readonly O[] {
   return isWaiting ? [] : operations.slice(answers, answers + 1)
 }
@@ -34,8 +34,8 @@ export function next<O>({ answers, isWaiting }: Client, operations: readonly O[]
 type Clients = Pick<readonly Readonly<Client>[], number | 'flatMap'>
 
 /**
- * For pictures: the requests of clients and their answers, where a server takes and gives them in steps of its own.
- * @param serverOf who serves a client in this step
+ * Derives the request and reply arrows of a step for diagrams, in models whose clients bypass the network.
+ * @param serverOf returns the server that handles a client in this step
  */
 export function requests(before: Clients, after: Clients, serverOf: (client: number) => Party): Call[] {
   return after.flatMap((now, i) => {

@@ -1,38 +1,36 @@
 /**
- * Local clocks that advance at rates of their own, and the timers that run by them. Nobody sees real time, so what counts is how fast
- * one clock may be by another one. The model's ticks are those of the slowest rate there is: all clocks advance by them, and a faster one
- * runs ahead by a tick of its own now and then, at most once in `driftEvery` ticks. Rates within r of real time are that for
- * driftEvery = (1 - r) / 2r. A rate may change from tick to tick, so that what clocks differ by grows with time, up to that and no faster:
- * while one clock advances by n ticks, another one does by at most n + floor(n / driftEvery) + 1, the last because readings are whole.
+ * Drifting local clocks and their timers.
  *
- * Time has no beginning or end: a state holds what is left on each timer instead of readings, so that a system that runs for ever has
- * finitely many states.
+ * Only relative rates are observable. A `tick` advances all clocks at the slowest rate, and `runAhead` advances one clock alone, at most
+ * once every `driftEvery` ticks. Rates within r of real time correspond to driftEvery = (1 - r) / 2r. Rates may vary, so while one clock
+ * advances by n ticks, another advances by at most n + floor(n / driftEvery) + 1; the last term is rounding.
  *
- *     steady: cells(c.servers, 0),
- *     ...
- *     tick: on.action(tick(clocks)),
- *     runAhead: on.action(runAhead(clocks)),
+ * A state stores the time remaining on each timer, never a clock reading, which keeps the state space finite. Process pauses need no
+ * modelling, because other processes and clocks can act between any two steps.
  *
- * Pauses of a process need nothing of their own: everybody else may act, and clocks tick, between any two of its steps.
+ * Sources: Gray & Cheriton, Leases, SOSP 1989, section 5 (clock requirements); Lamport, Real time is really simple, Microsoft Research
+ * MSR-TR-2005-30, section 2 (countdown timers).
  *
- * Source: Gray & Cheriton, Leases, SOSP 1989, section 5 (what leases need of clocks); timers that are counted down in place of times:
- * Lamport, Real time is really simple, Microsoft Research MSR-TR-2005-30, section 2.
+ * @example
+ * steady: cells(c.servers, 0), // in `state`
+ * tick: on.action(tick(clocks)), // in `actions`
+ * runAhead: on.action(runAhead(clocks)),
  */
 import { type FamilyView, type Id, ids } from '../../checker/index.ts'
 
 export interface ModelClocks<V, D> {
   readonly clocks: number
-  /** In how many ticks a clock may gain one on another; 0 for never. */
+  /** A clock gains at most one tick on another in this many ticks. 0 means no drift. */
   readonly driftEvery: number
-  /** Whether time may pass now: not while something is to happen at once. */
+  /** Returns whether time may pass. It must be false while an urgent action is enabled. */
   readonly mayPass: (s: V) => boolean
-  /** Whether a timer runs by clock i. Where none does, nobody can tell whether it runs ahead. */
+  /** Returns whether any timer depends on clock i. Drift of an unused clock is unobservable and is not explored. */
   readonly isUsed: (s: V, i: Id) => boolean
-  /** A tick of clock i: counts down the timers that run by it. */
+  /** Advances clock i by one tick, counting down its timers. */
   readonly advance: (s: D, i: Id) => void
 }
 
-/** For how many ticks each clock may not run ahead. */
+/** `steady[i]` is the number of ticks until clock i may run ahead again. */
 interface View {
   readonly steady: FamilyView<number>
 }
@@ -41,7 +39,7 @@ interface Draft {
   readonly steady: { [index: number]: number; readonly length: number }
 }
 
-/** Enabled iff time may pass: all clocks advance by a tick. Time does not stand still for ever where it may pass. */
+/** Returns the weakly fair action that advances all clocks by one tick whenever time may pass. */
 export function tick<V, D extends Draft>({
   clocks,
   mayPass,
@@ -63,7 +61,10 @@ export function tick<V, D extends Draft>({
   }
 }
 
-/** Enabled iff time may pass, the clock is used, and it has not run ahead within `driftEvery` ticks: it alone advances by a tick. */
+/**
+ * Returns the action that advances one clock alone. Enabled iff time may pass, the clock is in use, and it has not run ahead in the last
+ * `driftEvery` ticks.
+ */
 export function runAhead<V extends View, D extends Draft>({
   clocks,
   driftEvery,
@@ -82,8 +83,8 @@ export function runAhead<V extends View, D extends Draft>({
 }
 
 /**
- * For how many ticks of its own clock one may rely on what another one has granted for `granted` ticks of its clock, reckoning with a
- * tick gained in `every` (0: none): the most ticks such that the other clock is over no sooner. That is granted / (1 + 1 / every).
+ * Returns how many local ticks a holder may rely on a lease of `granted` ticks of the grantor's clock, if that clock may gain one tick in
+ * `every` (0: no drift). The result is floor(granted / (1 + 1 / every)).
  */
 export function safeLeaseTicks(granted: number, every: number): number {
   return every === 0 ? granted : Math.floor((granted * every) / (every + 1))

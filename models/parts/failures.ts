@@ -1,26 +1,25 @@
 /**
- * Nodes that fail by stopping, and come back with what they have on disk (crash-recovery; Cachin, Guerraoui & Rodrigues,
- * Introduction to Reliable and Secure Distributed Programming, 2nd ed. 2011, section 2.2.4). How often is a budget, so that the
- * space stays finite. A model keeps the budget in a cell named `crashes`, and the nodes in cells that it names:
+ * Crash-recovery failures (Cachin, Guerraoui & Rodrigues, Introduction to Reliable and Secure Distributed Programming, 2nd ed. 2011,
+ * section 2.2.4). The model needs a cell named `crashes` with the crash budget, which keeps the state space finite.
  *
- *     crash: on.action(crash({ server: c.servers }, (server) => { server.cache = [] })),
- *     restart: on.action(restart({ server: c.servers })),
+ * These actions do not touch the network. The model's `receive` decides whether messages to a crashed node wait or are lost.
  *
- * Messages to a node that is down wait, as those to a slow one do; a model whose messages get lost then says so in `receive`.
+ * @example
+ * crash: on.action(crash({ server: c.servers }, (server) => { server.cache = [] })),
+ * restart: on.action(restart({ server: c.servers })),
  */
 import { type FamilyView, type Id, ids } from '../../checker/index.ts'
 
-/** What can be up or down. */
 export interface CrashableNode {
   isUp: boolean
 }
 
-/** How many nodes there are in which cells, such as `{ server: 3 }`. */
+/** The name of the slot that holds the nodes, and their number, such as `{ server: 3 }`. */
 type Nodes<Name extends string> = { readonly [_ in Name]: number }
 type View<Name extends string> = { readonly [_ in Name]: FamilyView<CrashableNode> }
 type Draft<N, Name extends string> = { readonly [_ in Name]: { [index: number]: N } }
 
-/** Enabled iff the node is up and crashes are left. `forget` loses what is volatile. */
+/** Returns the crash action, enabled iff the node is up and crashes remain. `forget` clears its volatile state. */
 export function crash<N extends CrashableNode, Name extends string>(
   nodes: Nodes<Name>,
   forget: (node: N) => void = () => {},
@@ -42,7 +41,7 @@ export function crash<N extends CrashableNode, Name extends string>(
   }
 }
 
-/** Enabled iff the node is down, which no node is for ever. `recover` does what a node does when it starts. */
+/** Returns the weakly fair restart action, enabled iff the node is down. `recover` runs on the restarted node. */
 export function restart<N extends CrashableNode, Name extends string>(
   nodes: Nodes<Name>,
   recover: (node: N) => void = () => {},

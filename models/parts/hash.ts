@@ -1,6 +1,6 @@
-/** Spreads keys over nodes. Numbers are mixed well, so that neighbours are nowhere near each other. */
+/** A hash function for assigning keys to nodes. */
 
-/** A number from 0 to 1 for a whole number (the finalizer of MurmurHash3). Keys and nodes need different salts, or they would fall together. */
+/** Hashes an integer to [0, 1) with the MurmurHash3 finalizer. Use different salts for keys and nodes, or their hashes coincide. */
 export function hash(value: number, salt: number): number {
   let mixed = Math.imul(value + 1, 0x9e3779b1) ^ Math.imul(salt + 1, 0x85ebca6b)
   mixed = Math.imul(mixed ^ (mixed >>> 16), 0x85ebca6b)

@@ -1,4 +1,4 @@
-/** Whether nothing is in a list twice, such as the effects of messages; else a sentence that says what is. */
+/** Returns true if the list has no duplicates, otherwise a message that names one. */
 export function noneTwice(list: readonly number[]): true | string {
   const again = list.find((one, at) => list.indexOf(one) !== at)
   return again === undefined || `${again} comes twice: ${list.join(', ')}`

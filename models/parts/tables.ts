@@ -1,10 +1,10 @@
-/** The rows of a table, each written once. */
+/** A compact notation for table rows. */
 import type { Table, Variant } from '../../checker/index.ts'
 
-/** The constants of a row, and the word that is expected in each column; null where the column does not apply. */
+/** A row's constants, followed by the expected word for each column, or null if the column does not apply. */
 export type TableRow = readonly [constants: NonNullable<Variant['constants']>, ...words: (string | null)[]]
 
-/** @param given rows by their headings */
+/** Splits rows, keyed by heading, into a table's `rows` and `expect`. */
 export function rowsOf(given: Readonly<Record<string, TableRow>>): Pick<Table, 'rows' | 'expect'> {
   const rows = Object.entries(given)
   return {

@@ -1,4 +1,4 @@
-/** Actions that the models of Raft share, for `on.action`. A model keeps its servers in cells named `server`, and its messages in `net`. */
+/** Action definitions shared by the Raft models. They expect the servers in the slot `server` and the network in `net`. */
 import { type FamilyDraft, type FamilyView, type Id, ids, type NetworkDraft } from '../../checker/index.ts'
 import { links } from '../parts/links.ts'
 import type { RaftBugs } from './bugs.ts'
@@ -22,7 +22,7 @@ export interface RaftAction<E, V = View, D = Draft<Server>> {
   readonly then: (s: D, each: E) => void
 }
 
-/** Followers 2, Candidates 4: enabled iff the server does not lead and has a term left. It starts an election (Candidates 1). */
+/** Followers 2, Candidates 4: enabled iff the server is not the leader and is below `maxTerm`. It starts an election (Candidates 1). */
 export function timeout(maxTerm: number, cluster: Cluster): RaftAction<Id> {
   return {
     each: ids(cluster.servers),
@@ -40,7 +40,7 @@ export function clientRequest(maxLog: number, cluster: Cluster, bug: RaftBugs): 
   }
 }
 
-/** Leaders 3: enabled iff the server leads, the follower may lack something, and no result is awaited from it. */
+/** Leaders 3: enabled iff the server is the leader, the follower may be behind, and no reply from it is outstanding. */
 export function replicate(servers: number): RaftAction<[Id, Id]> {
   return {
     each: links(servers),
@@ -53,7 +53,7 @@ interface Crashes {
   crashes: number
 }
 
-/** A crash and the restart from stable storage: enabled iff crashes are left. `recover` is what a model adds to it. */
+/** A crash and immediate restart from stable storage, enabled iff crashes remain. `recover` adds model-specific recovery. */
 export function crash<S extends Server, D extends Draft<S> & Crashes>(
   servers: number,
   recover: (s: D, i: Id) => void = () => {},

@@ -1,4 +1,7 @@
-/** Published mistakes. Each is a switch in the model, and the checker must find that it breaks the named property. */
+/**
+ * Known bugs from the literature and from implementations. Each is a switch in the model, and the checker must find a violation of the
+ * named property.
+ */
 import type { Bug } from '../../checker/index.ts'
 
 type BugName =
@@ -14,7 +17,7 @@ type BugName =
   | 'commit-on-half'
   | 'commit-earlier-term'
 
-/** Tells whether a bug is switched on. */
+/** Returns whether a bug is switched on. */
 export type RaftBugs = (name: BugName) => boolean
 
 export const bugs: Readonly<Record<BugName, Bug>> = {

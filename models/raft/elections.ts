@@ -1,4 +1,4 @@
-/** Leader election: the RequestVote RPC of the paper's Figure 2, and what candidates do with its results. */
+/** Leader election: the RequestVote RPC of the paper's Figure 2 and the handling of its results. */
 import type { Id } from '../../checker/index.ts'
 import type { RaftBugs } from './bugs.ts'
 import { isUpToDate, termAt } from './log.ts'
@@ -9,7 +9,7 @@ export function requestVote({ currentTerm, log }: Server): RequestVote {
   return { kind: 'requestVote', term: currentTerm, lastLogIndex: log.length, lastLogTerm: termAt(log, log.length) }
 }
 
-/** Candidates 1: on conversion to candidate, start an election. `ask` sends the request to all other servers. */
+/** Candidates 1: on conversion to candidate, start an election. `broadcast` sends the request to all other servers. */
 export function startElection(server: Server, self: Id, cluster: Cluster, ask: (request: RequestVote) => void): void {
   becomeCandidate(server, self)
   ask(requestVote(server))
@@ -33,7 +33,7 @@ export function answerRequestVote(server: Server, request: RequestVote, candidat
   return { kind: 'requestVoteResult', term, voteGranted }
 }
 
-/** The second step of `vote-decided-in-two-steps`: what was found a while ago is noted, whatever has been noted since. */
+/** The second step of `vote-decided-in-two-steps`: records a vote decided earlier, without checking `votedFor` again. */
 export function noteVote(server: Server, candidate: Id): RequestVoteResult {
   const others = (server.deciding ?? []).filter((id) => id !== candidate)
   if (others.length > 0) server.deciding = others

@@ -1,6 +1,6 @@
 /**
- * Checked instances with their exact sizes. Those that hold have the same numbers in the reference explorer, which shares
- * nothing with the engine, except the defaults, which are too many for it.
+ * Checked instances with their exact sizes. The independent reference explorer confirms the sizes of those that hold, except for the
+ * defaults, which are too large for it.
  */
 import type { Instance } from '../../checker/index.ts'
 
@@ -18,7 +18,7 @@ export const instances: readonly Instance[] = [
   { constants: { servers: 3, maxTerm: 2, maxLog: 1, inFlight: 2, crashes: 1 }, expect: 'holds', distinct: 35_414, generated: 116_158, depth: 28, isSlow: true },
   { constants: { servers: 4, maxTerm: 1, maxLog: 1, inFlight: 3, crashes: 0 }, expect: 'holds', distinct: 11_957, generated: 36_381, depth: 24 },
 
-  // The constants of the known bugs, without them.
+  // The constants of the known bugs with the bugs switched off.
   { constants: { servers: 3, maxTerm: 1, maxLog: 0, inFlight: 3, crashes: 1 }, expect: 'holds', distinct: 275, generated: 685, depth: 9 },
   { constants: { servers: 3, maxTerm: 2, maxLog: 0, inFlight: 4, crashes: 0 }, expect: 'holds', distinct: 5_511, generated: 18_841, depth: 15 },
   { constants: { servers: 5, maxTerm: 1, maxLog: 0, inFlight: 6, crashes: 0, duplicates: 1 }, expect: 'holds', distinct: 68_171, generated: 279_406, depth: 20 },

@@ -1,21 +1,21 @@
-/** Logs: lists of entries, the first index being 1. */
+/** Raft logs. Indices start at 1. */
 import type { Id } from '../../checker/index.ts'
 
 /**
- * A log entry. What a client asked for does not matter to Raft, but different entries must not look the same, or bugs would
- * hide. A leader makes at most one entry per term and index, so where an entry was made tells it from all others.
+ * A log entry. Commands are irrelevant to Raft, but entries must be distinguishable or bugs would go undetected. A leader creates at most
+ * one entry per term and index, so (term, leader, index) is unique.
  */
 export interface RaftEntry {
   term: number
   leader: number
   index: number
-  /** What a client asked for, in the model whose clients are watched. */
+  /** The client's command. Only in raft-clients. */
   command?: RegisterCommand
-  /** The configuration that it brings, in the model of membership changes. */
+  /** The new configuration. Only in raft-membership. */
   configuration?: Configuration
 }
 
-/** An operation on a register. A client numbers its operations, so that servers recognize one that comes again. */
+/** A register operation. The client's serial number lets servers detect duplicates. */
 export interface RegisterCommand {
   f: 'write' | 'read'
   value: number | null
@@ -23,7 +23,7 @@ export interface RegisterCommand {
   serial: number
 }
 
-/** Who counts: majorities are of `members`, and during joint consensus of `old`, too. */
+/** A cluster configuration. A quorum is a majority of `members` and, during joint consensus, also of `old`. */
 export interface Configuration {
   members: readonly Id[]
   old: readonly Id[] | null
@@ -31,7 +31,7 @@ export interface Configuration {
 
 export type RaftLog = readonly RaftEntry[]
 
-/** The term of the entry at an index, 0 where there is none. */
+/** Returns the term of the entry at `index`, or 0 if there is none. */
 export function termAt(log: RaftLog, index: number): number {
   return log[index - 1]?.term ?? 0
 }
@@ -42,7 +42,7 @@ export function isUpToDate(lastLogIndex: number, lastLogTerm: number, log: RaftL
   return lastLogTerm > ownLastTerm || (lastLogTerm === ownLastTerm && lastLogIndex >= log.length)
 }
 
-/** The first index up to a given one at which two logs do not hold the same entry, 0 if there is none. */
+/** Returns the first index up to `upTo` at which two logs differ, or 0 if they agree. */
 export function firstDifference(a: RaftLog, b: RaftLog, upTo: number): number {
   for (let index = 1; index <= upTo; index++) {
     const [ours, theirs] = [a[index - 1], b[index - 1]]
@@ -51,14 +51,14 @@ export function firstDifference(a: RaftLog, b: RaftLog, upTo: number): number {
   return 0
 }
 
-/** The last index at which two logs hold entries of the same term, 0 if there is none. */
+/** Returns the last index at which two logs have entries of the same term, or 0 if there is none. */
 export function lastSameTerm(a: RaftLog, b: RaftLog): number {
   let index = Math.min(a.length, b.length)
   while (index > 0 && termAt(a, index) !== termAt(b, index)) index--
   return index
 }
 
-/** An entry in words. */
+/** Describes an entry for a violation message. */
 export function entryName(log: RaftLog, index: number): string {
   const entry = log[index - 1]
   return entry === undefined ? 'no entry' : `entry ${entry.index} of server ${entry.leader} in term ${entry.term}`

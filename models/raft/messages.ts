@@ -1,4 +1,4 @@
-/** The two RPCs of the paper's Figure 2 and their results, as messages. Who sent one is known from the network. */
+/** The two RPCs of the paper's Figure 2 and their results, as messages. The network supplies the sender's ID. */
 import type { RaftEntry } from './log.ts'
 
 /** Invoked by candidates to gather votes (section 5.2). */
@@ -29,7 +29,7 @@ export interface AppendEntriesResult {
   kind: 'appendEntriesResult'
   term: number
   success: boolean
-  /** How far the two logs now agree. In the paper the leader knows it from its request; here a result comes on its own. */
+  /** The last index at which the logs now match. The paper's leader derives it from its request; here results are separate messages. */
   matchIndex: number
 }
 

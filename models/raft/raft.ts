@@ -1,11 +1,9 @@
 /**
- * Raft, as its paper's Figure 2 specifies it: leader election, log replication and commitment, with crashes and a network
- * that delays, reorders, loses and repeats messages; and the five properties of Figure 3.
+ * Raft as specified in the paper's Figure 2 (leader election, log replication and commitment), checked against the five properties of
+ * Figure 3. Servers crash, and the network delays, reorders, drops and duplicates messages.
  *
- * Membership changes, log compaction, clients and what leadership takes in time build on this, in folders of their own (membership,
- * snapshots, clients, leadership). What else is missing takes no behaviour away that the properties could tell; see `omits`.
- *
- * What is bounded is in the constants. A message that is never delivered counts as on its way for ever, unless it is dropped.
+ * The models in membership/, snapshots/, clients/ and leadership/ build on these rules. The constants bound the state space. A message
+ * stays in flight until it is delivered or dropped.
  *
  * Source: Ongaro & Ousterhout, In Search of an Understandable Consensus Algorithm, USENIX ATC 2014, Figures 2 and 3.
  */
@@ -61,11 +59,11 @@ export const raft: Model = defineModel({
   bugs,
   instances,
   state: (c) => ({
-    /** What is persistent and what is volatile of each server. */
+    /** The persistent and volatile state of each server. */
     server: cells<Server>(c.servers, newServer),
-    /** Requests and results on their way, in no order. */
+    /** Requests and results in flight, unordered. */
     net: network<CoreMessage>({ nodes: c.servers, drops: c.drops, duplicates: c.duplicates }),
-    /** How many crashes may still happen. */
+    /** Number of crashes remaining. */
     crashes: cell(c.crashes),
   }),
   symmetry: (c) => ({ ids: ids(c.servers), in: { server: serverNames, net: messageNames } }),
@@ -85,7 +83,7 @@ export const raft: Model = defineModel({
         },
         then: (s, [i, j]) => s.net.send(i, j, appendEntries(s.server[i], j)),
       }),
-      /** Enabled iff a message is on its way to the server. */
+      /** Enabled iff a message is in flight to the server. */
       receive: on.receive('net', {
         then: (s, i, message, from) => {
           const server = s.server[i]
@@ -94,7 +92,7 @@ export const raft: Model = defineModel({
           if (reply !== null) s.net.send(i, from, reply)
         },
       }),
-      /** Only with that bug: enabled iff the server has found a candidate to deserve its vote. It notes the vote, and grants it. */
+      /** The bug's second step: records and grants a vote that the server decided on earlier. */
       ...(bug('vote-decided-in-two-steps') && {
         noteVote: on.action({
           each: ids(c.servers),
@@ -102,7 +100,7 @@ export const raft: Model = defineModel({
           then: (s, i, candidate) => s.net.send(i, candidate, noteVote(s.server[i], candidate)),
         }),
       }),
-      /** Not in the paper: enabled iff the server leads or is a candidate. It gives up, since it does not hear from the others perhaps. */
+      /** Not in the paper: a leader or candidate steps down spontaneously, as implementations do when they lose contact with a quorum. */
       ...(c.stepsDown > 0 && {
         stepDown: on.action({
           each: ids(c.servers),
@@ -138,7 +136,7 @@ export const raft: Model = defineModel({
         ),
       }),
   }),
-  /** Nothing is on its way and no term is left. Then no leader awaits a result, or has an entry of its own term that is not committed. */
+  /** Terminal states have no messages or terms left. No leader then awaits a result or has an uncommitted entry of its own term. */
   done: (s) => s.server.every(isSettled),
   boundary: (s, c) => s.net.size <= c.inFlight,
 })

@@ -1,4 +1,4 @@
-/** Log replication: the AppendEntries RPC of the paper's Figure 2, and what leaders do with its results. */
+/** Log replication: the AppendEntries RPC of the paper's Figure 2 and the handling of its results. */
 import { type Id, ids } from '../../checker/index.ts'
 import type { RaftBugs } from './bugs.ts'
 import { type RaftEntry, termAt } from './log.ts'
@@ -21,7 +21,7 @@ export function lacksEntries({ role, log }: Server, follower: Id): boolean {
   return role.is === 'leader' && (role.matchIndex[follower] as number) < log.length
 }
 
-/** Whether a server has nothing left to do if nothing more reaches it. Entries of earlier terms may stay uncommitted for ever. */
+/** Returns whether a server has no work left unless a message arrives. Entries of earlier terms may stay uncommitted forever. */
 export function isSettled({ role, log, commitIndex, currentTerm }: Server): boolean {
   return role.is !== 'leader' || (!role.awaited.includes(true) && (commitIndex === log.length || termAt(log, log.length) < currentTerm))
 }
@@ -73,7 +73,7 @@ export function takeResult(server: Server, follower: Id, result: AppendEntriesRe
   const { term, success, matchIndex } = result
   if (server.role.is !== 'leader' || term < server.currentTerm) return
   const { role } = server
-  // A result may arrive late or twice: what is known to be replicated stays so.
+  // Results can be late or duplicated, so matchIndex must never decrease.
   const match = Math.max(role.matchIndex[follower] as number, matchIndex)
   role.awaited[follower] = false
   role.matchIndex[follower] = match
@@ -108,7 +108,7 @@ function advanceCommit(server: Server, { servers, isQuorum }: Cluster, bug: Raft
   }
 }
 
-/** The servers that are known to have the entry at an index. */
+/** Yields the servers whose matchIndex has reached `index`. */
 function* holders(matchIndex: readonly number[], index: number, servers: number): Generator<Id> {
   for (const i of ids(servers)) if ((matchIndex[i] as number) >= index) yield i
 }

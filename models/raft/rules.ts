@@ -1,4 +1,4 @@
-/** What a server does with each message of the paper's Figure 2: the part that all models of Raft share. */
+/** Dispatch of the messages of the paper's Figure 2, shared by all Raft models. */
 import type { Id } from '../../checker/index.ts'
 import type { RaftBugs } from './bugs.ts'
 import { answerRequestVote, takeVote } from './elections.ts'
@@ -6,15 +6,15 @@ import type { CoreMessage } from './messages.ts'
 import { answerAppendEntries, takeResult } from './replication.ts'
 import type { Cluster, Server } from './server.ts'
 
-/** The rules without any of the known mistakes. */
+/** Switches off all known bugs. */
 export const correct: RaftBugs = () => false
 
-/** Handles a message whose term has been observed; what it returns goes back to the sender. */
+/** Handles a message and returns the reply, if any. Call `observeTerm` first. */
 export function react(server: Server, self: Id, message: CoreMessage, from: Id, cluster: Cluster, bug: RaftBugs): CoreMessage | null {
   switch (message.kind) {
     case 'requestVote': {
       const result = answerRequestVote(server, message, from, bug)
-      // Denied in its own term, a candidate would do nothing.
+      // A denial in the candidate's own term has no effect, so it is not sent.
       return result.voteGranted || result.term > message.term ? result : null
     }
     case 'requestVoteResult':

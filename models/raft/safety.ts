@@ -1,8 +1,7 @@
 /**
- * The properties of the paper's Figure 3, judged on two servers, or on one server before and after a step.
+ * The safety properties of the paper's Figure 3, each checked on a pair of servers or on one server before and after a step.
  *
- * They need no record of the past: what a server has applied it remembers (see lastApplied), and a leader is judged
- * while it leads.
+ * They need no history variables: lastApplied is persistent, and a leader is checked in every state in which it leads.
  */
 import type { FamilyView, Id, Judgement, Property } from '../../checker/index.ts'
 import { links, pairs } from '../parts/links.ts'
@@ -11,7 +10,7 @@ import type { Server } from './server.ts'
 
 type Servers = (id: Id) => Server
 
-/** What a model keeps its servers in, for these properties to find them. */
+/** The slot in which these properties expect the servers. */
 interface View<S> {
   readonly server: FamilyView<S>
 }
@@ -23,14 +22,14 @@ interface On<S> {
 
 type Safety = 'electionSafety' | 'leaderAppendOnly' | 'logMatching' | 'leaderCompleteness' | 'stateMachineSafety'
 
-/** The five of them. `whole` gives a server back what it has left out of its log, where it may. */
+/** Declares the five properties. `withFullLog` restores a server's compacted log entries, in models with snapshots. */
 export function figure3<S extends Server>(
   on: On<S>,
   servers: number,
   whole: (server: S) => Server = (server) => server,
 ): Record<Safety, Property> {
   const perPair = (all: readonly [Id, Id][], check: (servers: Servers, i: Id, j: Id) => Judgement) => {
-    // A server alone has nobody to disagree with.
+    // A single server has no pairs to check.
     if (all.length === 0) return () => true
     const judged = ({ server }: View<S>, i: Id, j: Id) => check((id) => whole(server[id]), i, j)
     return Object.fromEntries(all.map(([i, j]) => [`servers ${i} and ${j}`, (s: View<S>) => judged(s, i, j)]))
@@ -76,8 +75,8 @@ function logMatching(servers: Servers, i: Id, j: Id): Judgement {
 }
 
 /**
- * Leader Completeness: if an entry is committed in a given term, then it will be present in the logs of the leaders for all
- * higher-numbered terms. What a server has applied was committed in its current term at the latest.
+ * Leader Completeness: if an entry is committed in a given term, then it will be present in the logs of the leaders for all higher-numbered
+ * terms. An entry that a server has applied was committed no later than that server's current term.
  */
 function leaderCompleteness(servers: Servers, i: Id, j: Id): Judgement {
   const [leader, other] = [servers(i), servers(j)]

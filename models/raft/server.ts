@@ -1,7 +1,7 @@
 /**
- * One server: the "State" box of the paper's Figure 2 and the rules by which its term and its role change.
+ * A Raft server: the "State" box of the paper's Figure 2 and the rules for changing term and role.
  *
- * What only candidates or only leaders need is part of that role: it goes with it, and equal situations are equal states.
+ * Candidate and leader state is stored inside the role and discarded with it, so stale values do not multiply the states.
  */
 import { type Id, ids, type Names, perId } from '../../checker/index.ts'
 import type { RaftEntry, RaftLog } from './log.ts'
@@ -11,7 +11,7 @@ export interface Server {
   currentTerm: number
   /** Persistent: the candidate that got this server's vote in the current term, if any. */
   votedFor: Id | null
-  /** Only with the bug `vote-decided-in-two-steps`: candidates that were found to deserve the vote, which is not noted yet, in order. */
+  /** Only with the bug `vote-decided-in-two-steps`: the sorted candidates whose vote has been decided but not yet recorded. */
   deciding?: Id[]
   /** Persistent: the log entries. */
   log: RaftEntry[]
@@ -29,13 +29,13 @@ export interface Follower {
 
 export interface Candidate {
   is: 'candidate'
-  /** Who has granted its vote, in order. */
+  /** The servers that have granted their vote, sorted. */
   votes: Id[]
 }
 
 const entryNames: Names = { leader: 'id', configuration: { members: 'ids', old: 'ids' } }
 
-/** Where servers hold numbers of servers. */
+/** The fields of a server that hold server IDs, for symmetry reduction. */
 export const serverNames: Names = perId({
   votedFor: 'id',
   deciding: 'ids',
@@ -44,10 +44,10 @@ export const serverNames: Names = perId({
   role: { votes: 'ids', nextIndex: perId(), matchIndex: perId(), awaited: perId(), toldCommit: perId() },
 })
 
-/** Where messages between them do. */
+/** The fields of a message that hold server IDs, for symmetry reduction. */
 export const messageNames: Names = { entries: entryNames, snapshot: { state: entryNames } }
 
-/** One element per server in each list; the leader's own ones follow its log. */
+/** Each array is indexed by server ID. The leader's own elements track its log. */
 export interface Leader {
   is: 'leader'
   /** Index of the next entry to send. */
@@ -60,36 +60,35 @@ export interface Leader {
   toldCommit: number[]
 }
 
-/** All servers that there may be, and who of them decide. */
+/** The number of servers and the quorum rule. */
 export interface Cluster {
   servers: number
-  /** Whether these are enough to elect a leader, or to commit, in the eyes of a server with this log. It asks for no more of them than it takes. */
+  /** Returns whether `voters` form a quorum under the configuration in `log`. Stops iterating as soon as they do. */
   isQuorum(who: Iterable<Id>, log: RaftLog): boolean
 }
 
-/** All servers vote, for ever: a majority of them decides. */
+/** Returns a cluster with fixed membership, in which any majority is a quorum. */
 export function fixedCluster(servers: number): Cluster {
   return { servers, isQuorum: (who) => isMajority(who, servers) }
 }
 
-/** Whether these are more than half of so many. */
 function isMajority(who: Iterable<Id>, of: number): boolean {
   let count = 0
   for (const _ of who) if (2 * ++count > of) return true
   return false
 }
 
-/** A server that has never run before. */
+/** The initial state of a server. */
 export const newServer: Server = { currentTerm: 0, votedFor: null, log: [], commitIndex: 0, lastApplied: 0, role: { is: 'follower' } }
 
-/** A crash and the restart: what is volatile is as on a server that has never run before, everything else has survived. */
+/** Crashes and restarts a server: resets its volatile state. */
 export function restart(server: Server): void {
   server.commitIndex = newServer.commitIndex
   server.role = newServer.role
   delete server.deciding
 }
 
-/** Sets commitIndex, which never falls. All servers 1: if commitIndex > lastApplied, apply what is between them. */
+/** Raises commitIndex to `index`. All servers 1: if commitIndex > lastApplied, apply the entries in between. */
 export function commit(server: Server, index: number): void {
   if (index <= server.commitIndex) return
   server.commitIndex = index
@@ -127,8 +126,8 @@ export function becomeLeader(server: Server, self: Id, servers: number): void {
 }
 
 /**
- * A server after all have voted for server 0 in term 1 and have applied the entries that it made, if any: where a model may start
- * that is about what comes then.
+ * Returns the state of server `id` after server 0 has won term 1 unanimously and all servers have applied `log`. Models use it as an
+ * initial state to skip the first election.
  */
 export function electedFirst(id: number, servers: number, log: readonly RaftEntry[] = []): Server {
   const { length } = log

@@ -1,10 +1,9 @@
 /**
- * The register of Attiya, Bar-Noy and Dolev: replicas behind an asynchronous network, no leader. Each operation asks a majority for
- * its newest value, and has a majority record what it will return, or what it writes under a greater timestamp.
+ * The ABD register: leaderless replicas on an asynchronous network. Each operation first queries a majority for the newest value. A read
+ * then stores that value on a majority, and a write stores its own under a greater timestamp.
  *
- * Several clients write, so writes ask first, too, and client numbers break ties of timestamps (Lynch & Shvartsman, FTCS 1997).
- * Crashes of a minority are omitted: a crashed replica is one whose messages are never delivered. So are lost messages. Each
- * client runs on a replica, which answers it at once.
+ * With several writers, client IDs break timestamp ties (Lynch & Shvartsman, FTCS 1997). Each client runs on a replica, which answers it at
+ * once. Minority crashes and lost messages are equivalent to messages that are never delivered.
  *
  * Source: Attiya, Bar-Noy & Dolev, Sharing Memory Robustly in Message-Passing Systems, Journal of the ACM 42(1), 1995.
  */
@@ -23,20 +22,20 @@ interface Version {
   readonly value: Content
 }
 
-/** `phase` numbers the phases of a client, so that late answers are told from those that it waits for. */
+/** `phase` is the sequence number of the client's phase, which identifies stale replies. */
 type Message =
   | { kind: 'query'; phase: number }
   | { kind: 'newest'; phase: number; version: Version }
   | { kind: 'record'; phase: number; version: Version }
   | { kind: 'recorded'; phase: number }
 
-/** What a client is in the middle of. */
+/** The current phase of a client's operation. */
 interface Phase {
   readonly is: 'query' | 'record'
   readonly operation: RegisterOperation
-  /** The newest version that it has heard of, or what it has others record. */
+  /** In a query, the newest version received so far. In a record phase, the version being stored. */
   version: Version
-  /** The replicas that have answered, but the first of the majority: its own. */
+  /** The replicas that have answered, excluding the client's own. */
   answers: readonly Id[]
 }
 
@@ -99,7 +98,7 @@ export const abdRegister: Model = defineModel({
     const majority = bug('half-is-a-majority') ? Math.ceil(c.replicas / 2) : Math.floor(c.replicas / 2) + 1
     type Draft = Parameters<Parameters<typeof on.receive<'net'>>[1]['then']>[0]
 
-    /** Begins a phase: the client's own replica is the first to answer. */
+    /** Starts a phase. The client's own replica answers at once. */
     const begin = (s: Draft, i: Id, is: Phase['is'], operation: RegisterOperation, version: Version): void => {
       if (is === 'record' && isNewer(version, s.replica[i])) s.replica[i] = version
       const phase = s.client[i].phases + 1
@@ -109,7 +108,7 @@ export const abdRegister: Model = defineModel({
       if (majority === 1) conclude(s, i)
     }
 
-    /** A majority has answered. */
+    /** Ends a phase after a majority has answered: starts the record phase or completes the operation. */
     const conclude = (s: Draft, i: Id): void => {
       const { is, operation, version } = s.client[i].phase as Phase
       const isRead = operation.f === 'read'
@@ -131,7 +130,7 @@ export const abdRegister: Model = defineModel({
     }
 
     return {
-      /** Enabled iff the client is not waiting and has something left to do. */
+      /** Enabled iff the client is idle and has operations left. */
       ask: on.action({
         each: ids(c.writers + c.readers),
         over: (s, i) => next(s.client[i], program(i, c)),
@@ -144,7 +143,7 @@ export const abdRegister: Model = defineModel({
           } else begin(s, i, 'query', operation, own)
         },
       }),
-      /** Enabled iff a message is on its way. */
+      /** Enabled iff a message is in flight. */
       receive: on.receive('net', {
         then: (s, to, message, from) => {
           match(message)
@@ -208,7 +207,7 @@ function program(client: number, c: { readonly writers: number; readonly reads: 
   return client < c.writers ? [write(client)] : reads(c.reads)
 }
 
-/** Clients that wait for an answer. */
+/** Returns the clients with an open operation. */
 function waiting({ client }: { readonly client: FamilyView<Process> }): number[] {
   return client.flatMap(({ isWaiting }, i) => (isWaiting ? [i] : []))
 }

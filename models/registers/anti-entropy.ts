@@ -1,9 +1,9 @@
-/** Replicas that tell each other in the background what they hold, after each change. Partitions only delay that. */
+/** Anti-entropy: after each change, a replica sends its state to its peers in the background. Partitions only delay this. */
 import type { FamilyDraft, FamilyView, Id, NetworkDraft, NetworkView } from '../../checker/index.ts'
 import { links } from '../parts/links.ts'
 
 export interface Gossiper {
-  /** To whom it has yet to tell what it holds. */
+  /** The peers that have not been sent the current state. */
   untold: readonly Id[]
 }
 
@@ -19,7 +19,7 @@ interface Gossip<R, M> {
   readonly then: (s: { readonly replica: FamilyDraft<R>; readonly net: NetworkDraft<M> }, link: [Id, Id]) => void
 }
 
-/** Enabled iff the replica has something to tell, and nothing is cut off in between. */
+/** Returns the action in which replica i sends `payload` of its state to j. Enabled iff j is in `untold` and reachable. */
 export function gossip<R extends Gossiper, M>(replicas: number, held: (replica: R) => M): Gossip<R, M> {
   return {
     each: links(replicas),
@@ -32,7 +32,7 @@ export function gossip<R extends Gossiper, M>(replicas: number, held: (replica: 
   }
 }
 
-/** Nothing is on its way, or still to be told: a partition has healed before. */
+/** Returns whether no message is in flight or still to be sent. */
 export function isQuiet({ replica, net }: View): boolean {
   return net.size === 0 && replica.every(({ untold }) => untold.length === 0)
 }

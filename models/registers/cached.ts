@@ -1,9 +1,9 @@
 /**
- * A register in a database with a cache before it, as a web server has: reads ask the cache first and fill it after a miss, writes go
- * to the database and then delete what is cached. A miss hands out a lease, which a deletion revokes; only who holds the lease may
- * fill, and while somebody does, other clients that miss come again.
+ * A register in a database behind a look-aside cache. A read tries the cache and fills it after a miss. A write updates the database and
+ * then deletes the cached value. A miss grants a lease, which a deletion revokes. Only the lease holder may fill the cache, and other
+ * clients that miss wait.
  *
- * Omitted are expiry and eviction, which only delete more, and leases that end by time.
+ * Expiry, eviction and lease timeouts are omitted.
  *
  * Source: Nishtala et al., Scaling Memcache at Facebook, NSDI 2013, section 3.2.1 (leases: stale sets).
  */
@@ -12,7 +12,7 @@ import { history } from '../../properties/in-models/history.ts'
 import { register } from '../../properties/specs/register.ts'
 import { type Client, type Content, idle, next, reads, write } from '../parts/clients.ts'
 
-/** Between its call and its return, a client is before the database or on its way back from it. */
+/** A client, with its progress through the current operation. */
 interface Worker extends Client {
   at: 'idle' | 'reading' | 'writing' | 'filling' | 'deleting'
   value: Content
@@ -51,14 +51,14 @@ export const cachedRegister: Model = defineModel({
   state: (c) => ({
     database: cell<Content>(null),
     cached: cell<{ readonly value: Content } | null>(null),
-    /** Who may fill the cache. */
+    /** The client that holds the lease to fill the cache. */
     lease: cell<number | null>(null),
     client: cells<Worker>(c.clients, { ...idle, at: 'idle', value: null }),
     ops: monitor(history(register)),
   }),
   roles: (c) => ({ client: c.clients }),
   actions: (on, c, bug) => ({
-    /** Enabled iff the client is not waiting and has something left to do. */
+    /** Enabled iff the client is idle and has operations left. */
     call: on.action({
       each: ids(c.clients),
       over: (s, i) => next(s.client[i], [write(i), ...reads(c.reads)]),
@@ -76,7 +76,7 @@ export const cachedRegister: Model = defineModel({
         s.client[i] = { ...idle, answers: s.client[i].answers + 1, at: 'idle', value: null }
       },
     }),
-    /** The client reads the database instead: enabled iff nothing is cached, and nobody else is about to fill the cache. */
+    /** Enabled iff nothing is cached and the lease is free. The client takes the lease and reads the database. */
     miss: on.action({
       each: ids(c.clients),
       when: (s, i) => s.client[i].at === 'reading' && s.cached === null && (s.lease === null || bug('fill-without-lease')),
@@ -86,7 +86,7 @@ export const cachedRegister: Model = defineModel({
         s.client[i].value = s.database
       },
     }),
-    /** The client returns what it read in the database, and caches it if it still may: enabled iff it has missed. */
+    /** Enabled iff the client has missed. It returns the value read, and caches it if it still holds the lease. */
     fill: on.action({
       each: ids(c.clients),
       when: (s, i) => s.client[i].at === 'filling',
@@ -109,7 +109,7 @@ export const cachedRegister: Model = defineModel({
         s.client[i].at = 'deleting'
       },
     }),
-    /** The write returns once nothing old is cached, or about to be: enabled iff the client has written the database. */
+    /** Enabled iff the client has written the database. It deletes the cached value, revokes the lease and completes the write. */
     invalidate: on.action({
       each: ids(c.clients),
       when: (s, i) => s.client[i].at === 'deleting',

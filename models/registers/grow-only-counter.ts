@@ -1,11 +1,11 @@
 /**
- * A counter on replicas that all count on their own and tell each other in the background. Each has one entry per replica,
- * increments its own only, and merges what it receives by the maximum of each entry: so messages may come late, twice, in any order.
+ * A G-Counter CRDT. Each replica has one entry per replica, increments only its own, and merges by element-wise maximum, so messages may be
+ * delayed, duplicated and reordered.
  *
- * Lost messages are omitted: anti-entropy repeats, so that a message that is lost is one that comes later.
+ * Lost messages are omitted: anti-entropy retransmits, so a lost message is equivalent to a late one.
  *
- * Source: Shapiro, Preguiça, Baquero & Zawirski, A comprehensive study of convergent and commutative replicated data types, INRIA
- * RR-7506, 2011, specification 6 (G-Counter).
+ * Source: Shapiro, Preguiça, Baquero & Zawirski, A comprehensive study of convergent and commutative replicated data types, INRIA RR-7506,
+ * 2011, specification 6 (G-Counter).
  */
 import { cells, defineModel, everyOf, ids, type Model, network, perId } from '../../checker/index.ts'
 import { converged, durable } from '../../properties/in-models/convergence.ts'
@@ -17,7 +17,7 @@ type Counts = readonly number[]
 
 interface Replica extends Gossiper {
   counts: Counts
-  /** Increments that it has acknowledged, and that it still takes. */
+  /** Numbers of increments acknowledged and (`left`) remaining. */
   acknowledged: number
   left: number
 }
@@ -56,7 +56,7 @@ export const growOnlyCounter: Model = defineModel({
     replica: cells<Replica>(c.replicas, { counts: ids(c.replicas).map(() => 0), acknowledged: 0, left: c.increments, untold: [] }),
     net: network<Counts>({ nodes: c.replicas, partitions: c.partitions, duplicates: c.duplicates, heals: true }),
   }),
-  /** `availability` is about the first and the last replica, and with that bug, all count in the first entry. */
+  /** No symmetry with partitions, since `availability` names the first and last replica, or with `one-entry`, which singles out entry 0. */
   symmetry: (c, bug) => ({
     ids: c.partitions > 0 || bug('one-entry') ? [] : ids(c.replicas),
     in: { replica: perId({ counts: perId(), untold: 'ids' }), net: perId() },
@@ -65,7 +65,7 @@ export const growOnlyCounter: Model = defineModel({
     const merged = (mine: Counts, theirs: Counts): Counts =>
       mine.map((count, i) => (bug('merge-by-sum') ? count + (theirs[i] as number) : Math.max(count, theirs[i] as number)))
     return {
-      /** Enabled iff the replica still takes increments. It acknowledges them at once, and asks nobody. */
+      /** Enabled iff the replica has increments left. It acknowledges at once, without coordination. */
       increment: on.action({
         each: ids(c.replicas),
         when: (s, i) => s.replica[i].left > 0,
@@ -78,7 +78,7 @@ export const growOnlyCounter: Model = defineModel({
         },
       }),
       gossip: on.action(gossip(c.replicas, ({ counts }: Replica) => counts)),
-      /** Enabled iff a message is on its way and not cut off. */
+      /** Enabled iff a message is in flight and not blocked by a partition. */
       receive: on.receive('net', {
         fair: 'weak',
         then: (s, i, counts) => {

@@ -1,13 +1,12 @@
 /**
- * A register on replicas that all take writes and never wait for each other: the write with the greatest timestamp wins. Replicas
- * tell each other what they hold in the background (anti-entropy). Timestamps are logical clocks with ties broken by the number of
- * the replica, so that a replica's write wins over all that it has seen.
+ * A last-writer-wins register. Every replica accepts writes without coordination and spreads them by anti-entropy. Timestamps are Lamport
+ * clocks with ties broken by replica ID, so a write wins over every write that its replica has seen.
  *
- * Lost messages are omitted: anti-entropy repeats, so that a message that is lost is one that comes later. Messages that come twice
- * or out of order, and partitions, are not.
+ * Messages may be duplicated, reordered or delayed by partitions. Loss is omitted: anti-entropy retransmits, so a lost message is
+ * equivalent to a late one.
  *
- * Source: Shapiro, Preguiça, Baquero & Zawirski, A comprehensive study of convergent and commutative replicated data types, INRIA
- * RR-7506, 2011, specification 8 (LWW-register); Lamport, Time, clocks, and the ordering of events, CACM 21(7), 1978.
+ * Source: Shapiro, Preguiça, Baquero & Zawirski, A comprehensive study of convergent and commutative replicated data types, INRIA RR-7506,
+ * 2011, specification 8 (LWW-register); Lamport, Time, clocks, and the ordering of events, CACM 21(7), 1978.
  */
 import { cells, defineModel, ids, type Model, network, set } from '../../checker/index.ts'
 import { converged } from '../../properties/in-models/convergence.ts'
@@ -22,10 +21,10 @@ interface Version {
 }
 
 interface Replica extends Gossiper {
-  /** The greatest clock that it has seen. */
+  /** The replica's Lamport clock. */
   clock: number
   version: Version
-  /** Writes that it still takes. */
+  /** Number of writes remaining. */
   left: number
 }
 
@@ -70,13 +69,13 @@ export const lastWriterWinsRegister: Model = defineModel({
   },
   state: (c) => ({
     replica: cells<Replica>(c.replicas, { clock: 0, version: { clock: 0, replica: 0, value: null }, left: c.writes, untold: [] }),
-    /** Values that were replaced by writes at replicas that held them: these writes must win. */
+    /** Values overwritten by a local write. None of them may win in the end. */
     replaced: set<Content>(),
     net: network<Version>({ nodes: c.replicas, partitions: c.partitions, duplicates: c.duplicates, heals: true }),
   }),
   actions: (on, c, bug) => {
     return {
-      /** Enabled iff the replica still takes writes. It acknowledges them at once, and asks nobody. */
+      /** Enabled iff the replica has writes left. It acknowledges at once, without coordination. */
       write: on.action({
         each: ids(c.replicas),
         when: (s, i) => s.replica[i].left > 0,
@@ -90,7 +89,7 @@ export const lastWriterWinsRegister: Model = defineModel({
         },
       }),
       gossip: on.action(gossip(c.replicas, ({ version }: Replica) => version)),
-      /** Enabled iff a message is on its way and not cut off. */
+      /** Enabled iff a message is in flight and not blocked by a partition. */
       receive: on.receive('net', {
         fair: 'weak',
         then: (s, i, version, from) => {

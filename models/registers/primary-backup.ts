@@ -1,12 +1,10 @@
 /**
- * A register that a primary replicates to backups, with reads at any replica. A client talks to one replica, which forwards its
- * writes to the primary, and answers them when the primary's order of writes has reached it; reads it answers at once, from what it
- * has. That is sequentially consistent, as ZooKeeper is, and not linearizable: a replica may lag behind.
+ * A primary-backup register with local reads. A client uses one replica, which forwards writes to the primary and acknowledges them once it
+ * has applied them in the primary's order. As in ZooKeeper, this is sequentially consistent but not linearizable, because a replica may
+ * lag. Failures are omitted.
  *
- * Omitted are failures and the election of another primary.
- *
- * Source: Hunt, Konar, Junqueira & Reed, ZooKeeper: Wait-free coordination for Internet-scale systems, USENIX ATC 2010, sections 2.3
- * and 4.4 (FIFO client order, local reads).
+ * Source: Hunt, Konar, Junqueira & Reed, ZooKeeper: Wait-free coordination for Internet-scale systems, USENIX ATC 2010, sections 2.3 and
+ * 4.4 (FIFO client order, local reads).
  */
 import { cells, defineModel, type Id, ids, type Model, monitor, network } from '../../checker/index.ts'
 import { history } from '../../properties/in-models/history.ts'
@@ -64,7 +62,7 @@ export const primaryBackupRegister: Model = defineModel({
     client: cells<Client>(c.clients, idle),
     net: network<Message>({ nodes: c.replicas, order: bug('unordered-replication') ? 'unordered' : 'fifo' }),
     ops: monitor(sessions(register)),
-    /** The same, judged by what is not promised. */
+    /** The same history checked for linearizability, which this design does not guarantee. */
     strict: monitor(history(register)),
   }),
   roles: (c) => ({ replica: c.replicas, client: c.clients }),
@@ -84,14 +82,14 @@ export const primaryBackupRegister: Model = defineModel({
       s.ops.ok(i, value)
       s.strict.ok(i, value)
     }
-    /** The primary decides on the place of a write among the others. */
+    /** The primary applies a write and broadcasts it, which fixes its position in the total order. */
     const order = (s: Draft, client: Id, at: Id, value: Content): void => {
       s.replica[primary] = value
       s.net.broadcast(primary, { kind: 'apply', client, at, value })
       if (at === primary || bug('acknowledged-by-primary')) answer(s, client, null)
     }
     return {
-      /** Enabled iff the client is not waiting and has something left to do. Reads are answered at once. */
+      /** Enabled iff the client is idle and has operations left. Reads are answered at once. */
       ask: on.action({
         each: places,
         by: 'client',
@@ -105,7 +103,7 @@ export const primaryBackupRegister: Model = defineModel({
           else s.net.send(r, primary, { kind: 'forward', client: i, at: r, value })
         },
       }),
-      /** Enabled iff a message is on its way. */
+      /** Enabled iff a message is in flight. */
       receive: on.receive('net', {
         then: (s, to, { kind, client, at, value }) => {
           if (kind === 'forward') return order(s, client, at, value)

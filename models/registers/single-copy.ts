@@ -1,9 +1,9 @@
 /**
- * A register on one server. Requests and answers are messages that overtake each other; each client waits for its answer before it
- * asks again. Lost messages are omitted: a lost message is one that is never delivered, and every prefix of an execution is checked.
+ * A register on one server, with requests and replies as unordered messages. Each client has one operation open at a time. Loss is omitted:
+ * a lost message is one that is never delivered, and every prefix of an execution is checked.
  *
- * Source: Herlihy & Wing, Linearizability: a correctness condition for concurrent objects, ACM TOPLAS 12(3), 1990. The bug is
- * Stateright's example single-copy-register with two servers.
+ * Source: Herlihy & Wing, Linearizability: a correctness condition for concurrent objects, ACM TOPLAS 12(3), 1990. The bug is Stateright's
+ * example single-copy-register with two servers.
  */
 import { cells, defineModel, id, ids, type Model, monitor, network } from '../../checker/index.ts'
 import { history } from '../../properties/in-models/history.ts'
@@ -44,7 +44,7 @@ export const singleCopyRegister: Model = defineModel({
   }),
   roles: (c, bug) => ({ client: c.clients, server: bug('two-copies') ? 2 : 1 }),
   actions: (on, c, bug) => ({
-    /** Enabled iff the client is not waiting and has something left to do. */
+    /** Enabled iff the client is idle and has operations left. */
     ask: on.action({
       each: ids(c.clients),
       over: (s, i) => next(s.client[i], [write(i), ...reads(c.reads)]),
@@ -55,7 +55,7 @@ export const singleCopyRegister: Model = defineModel({
         s.net.send(i, c.clients + server, f === 'write' ? { kind: 'write', value } : { kind: 'read' })
       },
     }),
-    /** The server changes or reads its copy and answers; the client takes the answer. Enabled iff a message is on its way. */
+    /** Enabled iff a message is in flight. A server executes the request and replies; a client completes its operation. */
     receive: on.receive('net', {
       then: (s, to, message, from) => {
         if (message.kind === 'answer') {

@@ -1,4 +1,4 @@
-/** What the model covers, and what it leaves out. */
+/** The scope and limitations of the model. */
 
 export const covers: readonly string[] = [
   'A primary that accepts writes, and replicas that pull them by position, with any lag.',

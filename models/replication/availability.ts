@@ -1,4 +1,4 @@
-/** Whether clients are served while a server is down: the price of promises. */
+/** Predicates for availability while a server is down. */
 import { type FamilyView, type Id, ids } from '../../checker/index.ts'
 import { programs, type ReplicationClient } from './clients.ts'
 import { isBehind } from './failover.ts'
@@ -11,13 +11,13 @@ interface View {
   readonly client: FamilyView<ReplicationClient>
 }
 
-/** Clients that are not done. */
+/** Returns the clients that have not finished their programs. */
 export function unserved(s: View, { clients }: ReplicationConstants): Id[] {
   const all = programs(clients)
   return ids(all.length).filter((i) => s.client[i].answers < (all[i]?.length ?? 0))
 }
 
-/** Whether the client can be served before anybody who is down comes back, if those that are up do what they can. */
+/** Returns whether the servers that are up can serve the client without waiting for a failed one. */
 export function canBeServed(s: View, client: Id, c: ReplicationConstants): boolean {
   const { waitsAt, home, token } = s.client[client]
   const up = s.server.filter(({ isUp }) => isUp)

@@ -1,4 +1,4 @@
-/** Published mistakes. Each is planted where a function asks whether it is switched on, and the checker must find that it breaks the named property. */
+/** Known bugs from the literature. Each is a switch in the model, and the checker must find a violation of the named property. */
 import type { Bug } from '../../checker/index.ts'
 
 type BugName =
@@ -14,7 +14,7 @@ type BugName =
   | 'non-deterministic-statement'
   | 'applied-out-of-order'
 
-/** Tells whether a bug is switched on. */
+/** Returns whether a bug is switched on. */
 export type ReplicationBugs = (name: BugName) => boolean
 
 export const bugs: Readonly<Record<BugName, Bug>> = {

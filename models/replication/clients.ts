@@ -1,28 +1,31 @@
 /**
- * Clients, each of which does one operation after the other: its program is a word such as `wr`, a write and then a read. All
- * writes of all programs write something else, so that a read tells which write it has seen.
+ * Sequential clients. A program is a word such as `wr`: a write, then a read. All written values are distinct, so a read identifies the
+ * write that it saw.
  */
 import type { Id } from '../../checker/index.ts'
 import type { ReplicationBugs } from './bugs.ts'
 import { has, type ReplicationServer } from './server.ts'
 
-/** What a session has read or written last (Terry et al. 1994: its read set and its write set; as logs are prefixes, one position says both). */
+/**
+ * The last transaction that a session read or wrote. Logs are prefixes of one another, so one position represents both the read set and the
+ * write set of Terry et al. 1994.
+ */
 export interface SessionToken {
   readonly id: number
-  /** How many transactions the log had, up to this one. */
+  /** The transaction's 1-based position in the log. */
   readonly count: number
   /** The epoch of the transaction. */
   readonly epoch: number
 }
 
 export interface ReplicationClient {
-  /** How many of its operations have ended. */
+  /** Number of completed operations. */
   answers: number
   /** The server at which its write waits to be acknowledged. */
   waitsAt: Id | null
-  /** Sticky sessions: the server that it talks to. */
+  /** With sticky sessions: the server that the client is pinned to. */
   home: Id | null
-  /** Sessions with tokens: what it asks servers to have executed. */
+  /** With session tokens: the transaction that a server must have executed to serve this client. */
   token: SessionToken | null
 }
 
@@ -30,27 +33,27 @@ export const newClient: ReplicationClient = { answers: 0, waitsAt: null, home: n
 
 export interface SessionOperation {
   readonly f: 'write' | 'read'
-  /** What is written, which names the transaction, too. */
+  /** The value written, which is also the transaction's ID. 0 for a read. */
   readonly id: number
 }
 
-/** The programs of all clients, given as `w rr`. */
+/** Parses space-separated client programs, such as `w rr`. */
 export function programs(clients: string): readonly (readonly SessionOperation[])[] {
   let writes = 0
   return clients.split(' ').map((word) => [...word].map((letter) => (letter === 'w' ? { f: 'write', id: ++writes } : { f: 'read', id: 0 })))
 }
 
-/** What a client does next; nothing while it waits, and once it is done. */
+/** Returns the client's next operation as a one-element list, or an empty list if it is waiting or finished. */
 export function next({ answers, waitsAt }: ReplicationClient, program: readonly SessionOperation[] = []): readonly SessionOperation[] {
   return waitsAt === null ? program.slice(answers, answers + 1) : []
 }
 
-/** A client as clients of any register are told of. */
+/** Converts a client to the generic shape in parts/clients.ts. */
 export function waits({ answers, waitsAt }: ReplicationClient): { readonly answers: number; readonly isWaiting: boolean } {
   return { answers, isWaiting: waitsAt !== null }
 }
 
-/** The write that a client waits for, with the server at which it does. */
+/** Returns the client's unacknowledged write and the server that has it, or null. */
 export function awaited(
   { answers, waitsAt }: ReplicationClient,
   program: readonly SessionOperation[],
@@ -59,14 +62,14 @@ export function awaited(
   return waitsAt === null || operation === undefined ? null : { id: operation.id, at: waitsAt }
 }
 
-/** Where a transaction is in the log of a server, for the session that has seen it there. */
+/** Returns a token for transaction `id` in the server's log, or null if the server has not executed it. */
 export function positionOf({ log }: ReplicationServer, id: number | null): SessionToken | null {
   const at = log.findIndex((entry) => entry.id === id)
   const entry = log[at]
   return entry === undefined ? null : { id: entry.id, count: at + 1, epoch: entry.epoch }
 }
 
-/** Whether a server has executed what a session has seen. A position is a transaction, not a number of them. */
+/** Returns whether a server has executed the token's transaction. It compares IDs, because positions are reused after a failover. */
 export function satisfies({ log, epoch }: ReplicationServer, token: SessionToken | null, bug: ReplicationBugs): boolean {
   if (token === null) return true
   if (bug('token-dropped-on-failover') && epoch > token.epoch) return true

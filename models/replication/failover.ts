@@ -1,12 +1,12 @@
 /**
- * The monitor that replaces a primary (Redis Sentinel, MHA, repmgr). It suspects a primary whenever it likes, since one that is
- * slow or cut off looks as one that is dead.
+ * The failover monitor (Redis Sentinel, MHA, repmgr). It may suspect the primary at any time, because a slow or isolated primary is
+ * indistinguishable from a dead one.
  */
 import type { FamilyView, Id } from '../../checker/index.ts'
 import type { ReplicationBugs } from './bugs.ts'
 import { currentPrimary, has, held, isMoreAdvanced, type ReplicationServer } from './server.ts'
 
-/** Who may be promoted: the most advanced of the replicas of which the monitor hears, if these are enough. */
+/** Returns the replicas that may be promoted: those at least as advanced as `hears` live replicas, counting themselves. */
 export function candidates(servers: Pick<readonly ReplicationServer[], 'filter' | 'flatMap'>, hears: number, bug: ReplicationBugs): Id[] {
   const isHeard = ({ role, isUp }: ReplicationServer): boolean => role === 'replica' && isUp
   const replicas = servers.filter(isHeard)
@@ -17,25 +17,28 @@ export function candidates(servers: Pick<readonly ReplicationServer[], 'filter' 
   })
 }
 
-/** Whether a replica that is up votes for another one: not if it has more (MongoDB, Raft). Whoever has voted follows no older primary. */
+/**
+ * Returns whether a live replica votes for `promoted`, which it does unless it is more advanced (MongoDB, Raft). A voter stops following
+ * older primaries.
+ */
 export function isVoter(replica: ReplicationServer, promoted: ReplicationServer): boolean {
   return replica.role === 'replica' && replica.isUp && !isMoreAdvanced(replica, promoted)
 }
 
-/** Whether a server has yet to hear of the last failover. */
+/** Returns whether a server's epoch is older than that of the live current primary. */
 export function isBehind(server: ReplicationServer, servers: FamilyView<ReplicationServer>): boolean {
   const primary = currentPrimary(servers)
   return primary.isUp && server.epoch < primary.epoch
 }
 
-/** A replica becomes the primary of an epoch: it executes all that it has received, and takes writes from then on. */
+/** Makes a replica the primary of `epoch`, after it executes everything that it has received. */
 export function promote(server: ReplicationServer, epoch: number): void {
   server.role = 'primary'
   server.epoch = epoch
   executeAll(server)
 }
 
-/** A server comes to follow a primary. It throws away what that one lacks (PostgreSQL: pg_rewind, Redis: a full resynchronization). */
+/** Makes a server a replica of `primary`, discarding transactions that the primary lacks (PostgreSQL: pg_rewind; Redis: a full resync). */
 export function follow(server: ReplicationServer, primary: ReplicationServer, bug: ReplicationBugs): void {
   const isTailKept = server.role === 'primary' && (bug('rejoin-without-truncating') || bug('positions-are-counts'))
   if (!isTailKept) {
@@ -49,7 +52,7 @@ export function follow(server: ReplicationServer, primary: ReplicationServer, bu
   server.epoch = primary.epoch
 }
 
-/** What is on some server, and not on the one that has just been promoted. */
+/** Returns the IDs of transactions that some server has and the promoted one lacks. */
 export function leftBehind(servers: FamilyView<ReplicationServer>, promoted: ReplicationServer): number[] {
   return servers.flatMap((server) => held(server).flatMap(({ id }) => (has(held(promoted), id) ? [] : [id])))
 }

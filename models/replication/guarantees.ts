@@ -1,6 +1,4 @@
-/**
- * What clients and operators are promised. A check is about one of these, and keeps no more of the past than that one asks for.
- */
+/** The guarantees of the replication model. Each run checks one of them and records only the history that it needs. */
 
 import type { FamilyView, Judgement } from '../../checker/index.ts'
 import { available, converged, durable } from '../../properties/in-models/convergence.ts'
@@ -10,12 +8,12 @@ import { currentPrimary, has, held, type ReplicationServer, shown, sourceOf } fr
 import { nextShipped } from './shipping.ts'
 import type { PromiseName, ReplicationConstants, ReplicationState } from './state.ts'
 
-/** Whether it is about what each client sees by itself (Terry et al. 1994), and not in real time. */
+/** Returns whether this is one of the four session guarantees (Terry et al. 1994). */
 export function isSessionPromise(name: PromiseName): boolean {
   return ['readYourWrites', 'monotonicReads', 'monotonicWrites', 'writesFollowReads'].includes(name)
 }
 
-/** By promise, its sentence and the state's judgement. */
+/** Returns the description and the predicate of each guarantee. */
 export function promised(
   c: ReplicationConstants,
   bug: ReplicationBugs,
@@ -57,7 +55,7 @@ export function promised(
   }
 }
 
-/** Nothing is left to be shipped or executed, and everybody follows the last primary. */
+/** Returns whether all servers are up, follow the current primary and have nothing left to fetch or execute. */
 export function isQuiet(servers: FamilyView<ReplicationServer>, bug: ReplicationBugs = () => false): boolean {
   const { epoch } = currentPrimary(servers)
   return servers.every(
@@ -65,7 +63,7 @@ export function isQuiet(servers: FamilyView<ReplicationServer>, bug: Replication
   )
 }
 
-/** The transactions of a replica, less those of its primary, are none (MySQL: GTID_SUBTRACT of their gtid_executed). */
+/** Checks that no replica has errant transactions (MySQL: GTID_SUBTRACT of the replica's and the primary's gtid_executed is empty). */
 function agreesWithPrimary(servers: FamilyView<ReplicationServer>): Judgement {
   for (const [i, server] of servers.entries()) {
     const source = sourceOf(server, servers)

@@ -1,4 +1,4 @@
-/** How Kafka has lost records or let logs differ, and the sizes of the searches that show it. */
+/** Known Kafka bugs that lose records or let logs diverge, and the instances that reproduce them. */
 import type { Bug, Instance } from '../../../checker/index.ts'
 import { instancesOf, violating } from '../../parts/bugs.ts'
 

@@ -1,4 +1,4 @@
-/** A partition of Kafka. Followers learn one fetch later how much is committed (the high watermark). Each change of the leader begins an epoch. */
+/** Replication of one Kafka partition. Followers learn the high watermark one fetch late, and each leader change starts a new epoch. */
 import { cell, cells, defineModel, type Id, ids, type Model, perId, type StateDraft, type StateView, set } from '../../../checker/index.ts'
 import { durable } from '../../../properties/in-models/convergence.ts'
 import { crash, restart } from '../../parts/failures.ts'
@@ -6,17 +6,17 @@ import { bugs, instances, type KafkaBug } from './bugs.ts'
 import { tables } from './tables.ts'
 
 type Records = { readonly record: number; readonly epoch: number }[]
-/** `epoch` is that of its leader, or -1 after a crash; `committed` is the high watermark: how many entries it knows to be committed. */
+/** Creates a broker state. `epoch` is its leader's epoch, or -1 after a crash. `committed` is its high watermark, a count of entries. */
 const follower = (epoch: number, log: Records, known: number) => ({ isUp: true, epoch, log, committed: Math.min(known, log.length) })
 type Broker = ReturnType<typeof follower>
 
 const state = (c: { readonly brokers: number; readonly crashes: number }) => ({
   broker: cells(c.brokers, follower(0, [], 0)),
-  /** What the controller says. A leader that has crashed leads no more. */
+  /** The controller's state: leader, epoch and in-sync replicas. A leader that crashes loses its leadership. */
   leader: cell<Id>(0),
   epoch: cell(0),
   isr: cell<Id[]>(ids(c.brokers)),
-  /** How far the leader knows each broker to be. */
+  /** Each broker's log length as last reported to the leader. */
   fetched: cells(c.brokers, 0),
   written: cell(0),
   acknowledged: set<number>(),
@@ -58,7 +58,7 @@ export const kafka: Model = defineModel({
         else commit(s, c.minIsr)
       },
     }),
-    /** A follower that is new to the leader's epoch cuts off where its log differs. */
+    /** A follower that enters a new epoch truncates its log at the point of divergence. */
     follow: on.action({
       each: ids(c.brokers),
       fair: 'weak',
@@ -67,7 +67,7 @@ export const kafka: Model = defineModel({
         s.broker[i] = follower(s.epoch, kept(s.broker[i], s.broker[s.leader].log, bug), s.broker[i].committed)
       },
     }),
-    /** The leader learns how far the follower is, whether its answer arrives or not. */
+    /** The leader records the follower's position even if the response is lost. */
     fetch: on.action({
       each: ids(c.brokers),
       fair: 'weak',
@@ -132,14 +132,16 @@ export const kafka: Model = defineModel({
   }),
 })
 
-/** What all in-sync replicas have is committed, and acknowledged if these are enough. */
+/**
+ * Advances the high watermark to the shortest in-sync log, and acknowledges the records below it if at least `minIsr` replicas are in sync.
+ */
 function commit(s: StateDraft<Slots>, minIsr: number): void {
   const leader = s.broker[s.leader]
   leader.committed = Math.max(leader.committed, Math.min(...s.isr.map((i) => s.fetched[i])))
   if (s.isr.length >= minIsr) for (const { record } of leader.log.slice(0, leader.committed)) s.acknowledged.add(record)
 }
 
-/** What a follower keeps of its log when the leader changes: the entries that this one has, too. */
+/** Returns a follower's log after a leader change: the entries that the leader also has. */
 function kept({ log, committed }: Broker, leading: Records, bug: (name: KafkaBug) => boolean): Records {
   if (bug('truncates-to-high-watermark')) return log.slice(0, committed)
   const last = log.at(-1)?.epoch ?? -1

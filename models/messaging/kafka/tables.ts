@@ -1,4 +1,4 @@
-/** What the settings of a producer and a topic promise. */
+/** Durability by producer and topic settings. */
 import type { Table } from '../../../checker/index.ts'
 import { rowsOf } from '../../parts/tables.ts'
 

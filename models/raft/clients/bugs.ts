@@ -1,9 +1,9 @@
-/** Published mistakes in answering clients. */
+/** Known bugs in serving clients. */
 import type { Bug } from '../../../checker/index.ts'
 
 type BugName = 'duplicated-command-on-retry' | 'stale-read-from-deposed-leader' | 'read-index-before-own-term' | 'lease-read-under-drift'
 
-/** Tells whether a bug is switched on. */
+/** Returns whether a bug is switched on. */
 export type ClientsBugs = (name: BugName) => boolean
 
 export const bugs: Readonly<Record<BugName, Bug>> = {

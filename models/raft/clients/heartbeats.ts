@@ -1,4 +1,4 @@
-/** The rounds of heartbeats by which a leader makes sure that it still leads: both ReadIndex and leases need them (section 6.4). */
+/** Heartbeat rounds, with which a leader confirms its leadership for ReadIndex and leases (the dissertation, section 6.4). */
 import type { Id } from '../../../checker/index.ts'
 import { termAt } from '../log.ts'
 import type { Server } from '../server.ts'
@@ -6,14 +6,14 @@ import { answerRead } from './serving.ts'
 import type { Heartbeat, HeartbeatResult, Leading, RaftDraft, RaftSetting } from './state.ts'
 
 /**
- * Section 6.4, step 1: whether the leader has committed an entry of its own term. Before that it may not know what is committed:
- * Leader Completeness says that it has all committed entries, not which of its entries are.
+ * Section 6.4, step 1: returns whether the leader has committed an entry of its own term. Until then its commitIndex may be stale: Leader
+ * Completeness guarantees that it has all committed entries, but not that it has marked them as committed.
  */
 export function knowsCommitted({ log, commitIndex, currentTerm }: Server): boolean {
   return termAt(log, commitIndex) === currentTerm
 }
 
-/** Sends the heartbeats of a round. Alone in its cluster, a leader need not ask. */
+/** Starts a heartbeat round. In a single-server cluster the round completes at once. */
 export function beginRound(s: RaftDraft, i: Id, reader: Leading['reader'], c: RaftSetting): void {
   const round = s.leading[i].round + 1
   s.leading[i] = { ...s.leading[i], round, age: c.reads === 'lease' ? 0 : null, answered: [], reader }
@@ -36,7 +36,7 @@ export function takeHeartbeatResult(s: RaftDraft, i: Id, from: Id, { term, round
   endRound(s, i, c)
 }
 
-/** A round ends once a majority has answered, the leader included. */
+/** Completes the round if a majority, including the leader, has answered: renews the lease or answers the waiting read. */
 function endRound(s: RaftDraft, i: Id, c: RaftSetting): void {
   const { age, answered, reader } = s.leading[i]
   if (!c.cluster.isQuorum([i, ...answered], [])) return

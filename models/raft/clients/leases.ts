@@ -1,6 +1,6 @@
 /**
- * Reads under a lease (section 6.4.1): a majority that has answered a heartbeat elects nobody else for an election timeout. So the leader
- * answers at once, as long as its clock says that this time is not over, which it takes to be shorter by the bound on the rates of clocks.
+ * Lease reads (section 6.4.1). A majority that has acknowledged a heartbeat elects no other leader for one election timeout. The leader
+ * answers reads locally during that time, shortened by the drift bound.
  */
 import { type Id, ids } from '../../../checker/index.ts'
 import type { ModelClocks } from '../../parts/clocks.ts'
@@ -9,12 +9,12 @@ import { readLocally } from './local-reads.ts'
 import { readsNext } from './serving.ts'
 import type { ClientsAction, RaftDraft, RaftSetting, RaftState } from './state.ts'
 
-/** A server that knows of a leader elects nobody else before its election timeout is over (section 4.2.3). */
+/** Returns whether the server has heard from a leader within its election timeout, and so ignores candidates (section 4.2.3). */
 export function hearsLeader({ heard }: Pick<RaftState, 'heard'>, i: Id, { reads }: RaftSetting): boolean {
   return reads === 'lease' && heard[i] > 0
 }
 
-/** The timers that run: those of leases, and those for which servers elect nobody. */
+/** Returns the clocks that drive the leaders' leases and the followers' election timers. */
 export function leaseClocks(c: RaftSetting, driftEvery: number): ModelClocks<RaftState, RaftDraft> {
   const isUsed = ({ heard, leading }: RaftState, i: Id): boolean => heard[i] > 0 || leading[i].age !== null || leading[i].lease > 0
   return {
@@ -35,7 +35,7 @@ export function leaseClocks(c: RaftSetting, driftEvery: number): ModelClocks<Raf
   }
 }
 
-/** Enabled iff the client reads next, and the server has a lease and knows what is committed. It answers at once. */
+/** Enabled iff the client's next operation is a read, and the server holds a lease and has committed in its term. It answers at once. */
 export function readUnderLease(c: RaftSetting): ClientsAction<[Id, Id]> {
   return {
     ...readLocally(c),
@@ -43,7 +43,7 @@ export function readUnderLease(c: RaftSetting): ClientsAction<[Id, Id]> {
   }
 }
 
-/** Enabled iff rounds are left, the server leads and its clock has moved on since the last one. It sends heartbeats. */
+/** Enabled iff rounds remain, the server is the leader and its clock has ticked since the last round. It sends heartbeats. */
 export function heartbeat(c: RaftSetting): ClientsAction<Id> {
   return {
     each: ids(c.cluster.servers),

@@ -1,9 +1,9 @@
-/** Reads that any server answers from what it has applied. That is fast, and may be old. */
+/** Local reads: any server answers from its applied state, which may be stale. */
 import type { Id } from '../../../checker/index.ts'
 import { answerRead, invoke, meetings, readsNext } from './serving.ts'
 import type { ClientsAction, RaftSetting } from './state.ts'
 
-/** Enabled iff the client reads next. It is answered at once. */
+/** Enabled iff the client's next operation is a read. It is answered at once. */
 export function readLocally(c: RaftSetting): ClientsAction<[Id, Id]> {
   return {
     each: meetings(c),

@@ -1,6 +1,6 @@
 /**
- * The path through the log, which all writes take: a command is an entry, and is answered once it is applied. A client that gets no answer
- * sends its command again, to whoever leads; the copies may arrive late. Sessions tell them apart.
+ * Commands that go through the log, which includes all writes. The leader appends a command and replies once it is applied. A waiting
+ * client may resend its command, and the copy can reach any leader at any later time. Sessions filter these duplicates.
  */
 import { type Id, ids } from '../../../checker/index.ts'
 import { next, type RegisterOperation } from '../../parts/clients.ts'
@@ -12,12 +12,15 @@ import { answer, invoke, meetings, program } from './serving.ts'
 import { registerAt } from './session.ts'
 import { notLeading, type RaftDraft, type RaftSetting, type RaftState } from './state.ts'
 
-/** Section 6.4, step 1: a new leader appends a no-op, so that it comes to know what is committed. */
+/** Section 6.4, step 1: returns whether a new leader appends a no-op to establish its commitIndex. */
 export function startsWithNoOp(reads: RaftSetting['reads']): boolean {
   return reads === 'read-index' || reads === 'lease'
 }
 
-/** Lets a server act, and then do what follows: no-op as a new leader, answers to what it has applied, nothing more of a lost leadership. */
+/**
+ * Applies `step` to server `i` and handles the consequences: a deposed leader drops its read state, a new leader appends a no-op if needed,
+ * and a leader replies to newly applied commands.
+ */
 export function act(s: RaftDraft, i: Id, c: RaftSetting, step: (server: Server) => void): void {
   const server = s.server[i]
   const [wasLeader, term, applied] = [server.role.is === 'leader', server.currentTerm, server.lastApplied]
@@ -28,7 +31,7 @@ export function act(s: RaftDraft, i: Id, c: RaftSetting, step: (server: Server) 
   if (!isLeader) return
   for (let index = applied + 1; index <= server.lastApplied; index++) {
     const { leader, term: entryTerm, command } = server.log[index - 1] as RaftEntry
-    // A leader knows the clients of the entries that it made itself.
+    // A leader replies only for entries that it appended in its current term.
     if (command === undefined || leader !== i || entryTerm !== server.currentTerm) continue
     const { answers, isWaiting } = s.client[command.client]
     if (isWaiting && answers === command.serial)
@@ -42,7 +45,7 @@ interface CommandAction<E, X> {
   readonly then: (s: RaftDraft, each: E, chosen: X) => void
 }
 
-/** Enabled iff the client has a command for the log next, and the server leads. */
+/** Enabled iff the client's next operation goes through the log and the server is the leader. */
 export function ask(c: RaftSetting): CommandAction<[Id, Id], RegisterOperation> {
   return {
     each: meetings(c),
@@ -54,7 +57,7 @@ export function ask(c: RaftSetting): CommandAction<[Id, Id], RegisterOperation> 
   }
 }
 
-/** Enabled iff the client waits for the result of a command, and copies are left. It sends one. */
+/** Enabled iff the client is waiting for a command's result and retries remain. It sends a copy of the command. */
 export function askAgain(c: RaftSetting): CommandAction<Id, RegisterOperation> {
   return {
     each: ids(c.clients),
@@ -73,7 +76,7 @@ export function askAgain(c: RaftSetting): CommandAction<Id, RegisterOperation> {
   }
 }
 
-/** Enabled iff a copy is on its way and the server leads. It cannot tell a copy from a command. */
+/** Enabled iff a copy is in flight and the server is the leader, which appends it like any other command. */
 export function takeCopy(c: RaftSetting): CommandAction<Id, RegisterCommand> {
   return {
     each: ids(c.cluster.servers),

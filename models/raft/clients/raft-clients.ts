@@ -1,7 +1,7 @@
 /**
- * Clients of Raft: a register on replicated logs, whose writes go through the log (log-path.ts), as reads may do. Or else a leader
- * answers them by ReadIndex (read-index.ts) or under a lease (leases.ts), or any server does (local-reads.ts). What the clients see is
- * judged while the servers crash, elect and replicate by the rules of models/raft.
+ * Clients of a register replicated by Raft. Writes go through the log (log-path.ts). Reads go through the log, use ReadIndex
+ * (read-index.ts), use a leader lease (leases.ts) or are served by any server (local-reads.ts). The client history is checked while the
+ * servers crash, elect and replicate by the rules in models/raft.
  *
  * Source: Ongaro, Consensus: Bridging Theory and Practice, Stanford 2014, chapter 6; Ongaro & Ousterhout 2014, section 8.
  */
@@ -79,24 +79,24 @@ export const raftClients: Model = defineModel({
     server: cells<Server>(c.servers, (i) => (c.isElected ? electedFirst(i, c.servers, startsWithNoOp(c.reads) ? [noOp] : []) : newServer)),
     net: network<RaftClientMessage>({ nodes: c.servers }),
     crashes: cell(c.crashes),
-    /** What leaders keep in memory for reads. */
+    /** Each leader's volatile state for serving reads. */
     leading: cells<Leading>(c.servers, notLeading),
     client: cells<Client>(c.clients, idle),
-    /** Copies of commands on their way. */
+    /** Resent commands in flight. */
     copies: bag<RegisterCommand>(),
-    /** How many copies may still be sent. */
+    /** Number of retries remaining. */
     retries: cell(c.retries),
-    /** How many rounds of heartbeats leaders may still begin, to renew their leases. */
+    /** Number of lease-renewing heartbeat rounds remaining. */
     rounds: cell(c.rounds),
-    /** For how many ticks each server's clock may not run ahead. */
+    /** Ticks until each server's clock may run ahead again. */
     steady: cells(c.servers, 0),
-    /** Ticks of its clock for which each server elects nobody, as it has heard of a leader. */
+    /** Each server's election timer: local ticks until it may vote or campaign again after hearing from a leader. */
     heard: cells(c.servers, 0),
-    /** What the clients see, for either question. */
+    /** Monitors of the client history. The constant `judged` selects one of them. */
     ops: monitor(history(register)),
     sessions: monitor(sessions(register)),
   }),
-  /** Whom all have elected is told from the others. */
+  /** With `isElected`, server 0 is the initial leader and is not interchangeable. */
   symmetry: (c) => ({
     ids: c.isElected ? ids(c.servers - 1, 1) : ids(c.servers),
     in: { server: serverNames, net: messageNames, leading: perId({ answered: 'ids' }), steady: perId(), heard: perId() },
@@ -118,14 +118,14 @@ export const raftClients: Model = defineModel({
     const clocks = leaseClocks(setting, c.driftEvery)
 
     return {
-      /** Enabled iff the server does not lead, has a term left, and has not heard of a leader for an election timeout. It starts an election. */
+      /** Enabled iff the server is not the leader, is below `maxTerm` and its election timer has expired. It starts an election. */
       timeout: on.action({
         each: ids(c.servers),
         when: (s, i) => s.server[i].role.is !== 'leader' && s.server[i].currentTerm < c.maxTerm && !hearsLeader(s, i, setting),
         then: (s, i) => act(s, i, setting, (server) => startElection(server, i, cluster, (request) => s.net.broadcast(i, request))),
       }),
       replicate: on.action(replicate(c.servers)),
-      /** Enabled iff a message is on its way to the server. */
+      /** Enabled iff a message is in flight to the server. */
       receive: on.receive('net', {
         then: (s, i, message, from) => {
           if (message.kind === 'requestVote' && hearsLeader(s, i, setting)) return
@@ -138,7 +138,7 @@ export const raftClients: Model = defineModel({
           })
         },
       }),
-      /** The server does not know whether it has just heard of a leader. */
+      /** A restarted server must assume that it has just heard from a leader. */
       restart: on.action(
         crash(c.servers, (s, i) => {
           s.leading[i] = notLeading
@@ -176,7 +176,7 @@ export const raftClients: Model = defineModel({
         twoLead: on.sometimes('two servers consider themselves leader', (s) => s.server.count(({ role }) => role.is === 'leader') > 1),
       }),
   }),
-  /** Nothing is on its way and no term is left. Then no leader awaits a result; who has no answer waits for a leader that there is not any more. */
+  /** Terminal states have no messages or terms left. No leader then awaits a result; an unanswered client has lost its leader. */
   done: (s) => s.server.every(isSettled),
   boundary: (s, c) => s.net.size <= c.inFlight,
 })

@@ -1,4 +1,4 @@
-/** Reads by ReadIndex (the dissertation, section 6.4): the leader makes sure by a round of heartbeats that it still led when the read came. */
+/** ReadIndex (the dissertation, section 6.4): before answering a read, the leader confirms its leadership with a round of heartbeats. */
 import type { Id } from '../../../checker/index.ts'
 import type { ClientsBugs } from './bugs.ts'
 import { beginRound, knowsCommitted } from './heartbeats.ts'
@@ -6,8 +6,8 @@ import { answerRead, invoke, meetings, program } from './serving.ts'
 import type { ClientsAction, RaftSetting } from './state.ts'
 
 /**
- * Enabled iff the client reads next, or waits and may ask again; the server leads, has committed an entry of its term, and no other read
- * waits. The leader notes its commitIndex and asks everybody whether it still leads.
+ * Enabled iff the client starts or retries a read, and the server is a leader that has committed in its term and has no other read pending.
+ * The leader starts a heartbeat round.
  */
 export function readIndex(c: RaftSetting, bug: ClientsBugs): ClientsAction<[Id, Id]> {
   return {

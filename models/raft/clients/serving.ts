@@ -1,10 +1,10 @@
-/** What clients ask of the register, and what they are answered. */
+/** Client workloads, and the recording of their invocations and responses. */
 import { type Id, ids } from '../../../checker/index.ts'
 import { type Client, type Content, next, type RegisterOperation, reads } from '../../parts/clients.ts'
 import { registerAt } from './session.ts'
 import type { RaftDraft, RaftSetting } from './state.ts'
 
-/** What a client does, one operation after the other. No two writes are of the same value. */
+/** Returns a client's operations in order. All written values are distinct. */
 export function program(
   client: number,
   { writers, writes, readsEach }: Pick<RaftSetting, 'writers' | 'writes' | 'readsEach'>,
@@ -13,7 +13,7 @@ export function program(
   return [...written, ...reads(readsEach)]
 }
 
-/** Every server with every client. */
+/** Returns every [server, client] pair. */
 export function meetings({ cluster, clients }: RaftSetting): readonly [Id, Id][] {
   return ids(cluster.servers).flatMap((i) => ids(clients).map((client): [Id, Id] => [i, client]))
 }
@@ -32,7 +32,7 @@ export function answer(s: RaftDraft, client: Id, value: Content, { judged }: Raf
   s[judged === 'sessions' ? 'sessions' : 'ops'].ok(client, value)
 }
 
-/** Answers a read from what the server has applied. */
+/** Answers a read from the server's applied state. */
 export function answerRead(s: RaftDraft, i: Id, client: Id, c: RaftSetting): void {
   const { log, lastApplied } = s.server[i]
   answer(s, client, registerAt(log, lastApplied, c.hasSessions), c)

@@ -1,12 +1,12 @@
 /**
- * The state machine, a register, and the sessions by which it knows a command that comes again (the paper, section 8; the dissertation,
- * section 6.3). Neither is stored: both follow from the log, up to the last entry that has been applied.
+ * The register state machine and the client sessions that filter duplicate commands (the paper, section 8; the dissertation, section 6.3).
+ * Neither is stored in the state: both are recomputed from the applied prefix of the log.
  */
 import type { RaftLog, RegisterCommand } from '../log.ts'
 
-/** The register after the entries up to an index. With sessions, what a client has sent again takes no effect again. */
+/** Returns the register's value after the entries up to `index`. With sessions, duplicate commands are skipped. */
 export function registerAt(log: RaftLog, index: number, hasSessions: boolean): number | null {
-  /** By client: the greatest serial number that has been applied. The state machine of a real server keeps the response, too. */
+  /** The highest applied serial number of each client. A real state machine also caches the response. */
   const sessions = new Map<number, number>()
   let value: number | null = null
   for (const { command } of log.slice(0, index)) {
@@ -17,7 +17,7 @@ export function registerAt(log: RaftLog, index: number, hasSessions: boolean): n
   return value
 }
 
-/** A client has one operation open at a time: a serial number that is not beyond the last one is that of a copy. */
+/** A client has one operation open at a time, so a serial number at or below the last one marks a duplicate. */
 function isRepeated({ client, serial }: RegisterCommand, sessions: ReadonlyMap<number, number>): boolean {
   const last = sessions.get(client)
   return last !== undefined && serial <= last

@@ -1,4 +1,4 @@
-/** The constants and the state of the model, as its parts see them. */
+/** Types of the model's constants and state, shared by its modules. */
 import type { FamilyDraft, FamilyView, Id, NetworkDraft } from '../../../checker/index.ts'
 import type { Client, Content } from '../../parts/clients.ts'
 import type { RaftAction } from '../actions.ts'
@@ -15,9 +15,9 @@ export interface RaftSetting {
   readonly reads: 'log' | 'read-index' | 'lease' | 'local'
   readonly judged: 'linearizability' | 'sessions'
   readonly electionTimeout: number
-  /** How long a lease lasts by the leader's clock, from when it sent the heartbeats. */
+  /** Lease duration in ticks of the leader's clock, measured from when it sent the heartbeats. */
   readonly leaseTicks: number
-  /** Whether servers recognize a command that comes again. */
+  /** Whether servers filter duplicate commands. */
   readonly hasSessions: boolean
 }
 
@@ -36,21 +36,21 @@ export interface HeartbeatResult {
 
 export type RaftClientMessage = CoreMessage | Heartbeat | HeartbeatResult
 
-/** What a leader keeps in memory to answer reads without writing to its log (the dissertation, section 6.4). */
+/** A leader's volatile state for serving reads without appending to its log (the dissertation, section 6.4). */
 export interface Leading {
-  /** How many rounds of heartbeats it has begun; the last one may be under way. */
+  /** Number of heartbeat rounds started. The last one may be in progress. */
   round: number
-  /** With leases: ticks of its clock since it began the last round; null once its answers are worth nothing any more. */
+  /** With leases: local ticks since the last round began, or null once its replies can no longer yield a lease. */
   age: number | null
-  /** Who has answered in this round, in order, the leader not counted. */
+  /** The followers that have answered in this round, sorted. */
   answered: readonly Id[]
-  /** Who waits for the end of this round, and for which of its operations. */
+  /** The read that waits for this round to complete. */
   reader: { client: Id; serial: number } | null
-  /** Ticks of its clock for which it may rely on the last round that a majority answered. */
+  /** Local ticks remaining on the lease. */
   lease: number
 }
 
-/** What is volatile ends with the leadership. */
+/** The read state of a server that is not the leader, or has only just been elected. */
 export const notLeading: Leading = { round: 0, age: null, answered: [], reader: null, lease: 0 }
 
 export interface RaftState {

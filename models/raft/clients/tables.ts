@@ -1,4 +1,4 @@
-/** What each path of reads promises. */
+/** The guarantees of each read path. */
 import type { Table } from '../../../checker/index.ts'
 
 const lease = { reads: 'lease', isElected: true, electionTimeout: 2 }

@@ -1,4 +1,4 @@
-/** Published mistakes in PreVote and in handing over leadership. */
+/** Known bugs in PreVote and leadership transfer. */
 import type { Bug } from '../../../checker/index.ts'
 
 type BugName = 'pre-vote-adopts-term' | 'transfer-through-pre-vote' | 'transfer-without-catch-up'

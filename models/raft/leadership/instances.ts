@@ -14,7 +14,7 @@ export const instances: readonly Instance[] = [
   { constants: { servers: 3, maxTerm: 2, maxLog: 0, cuts: 1, isElected: true }, expect: 'holds', distinct: 14, generated: 20, depth: 7 },
   { constants: { servers: 3, maxTerm: 2, maxLog: 1, transfers: 1, isElected: true }, expect: 'holds', distinct: 10_784, generated: 37_846, depth: 25 },
 
-  // The constants of the known bugs, without them.
+  // The constants of the known bugs with the bugs switched off.
   { constants: { servers: 2, maxTerm: 2, maxLog: 0, cuts: 1, inFlight: 1, isElected: true }, expect: 'holds', distinct: 6, generated: 7, depth: 5 },
   { constants: { servers: 2, maxTerm: 2, maxLog: 0, transfers: 1, isElected: true }, expect: 'holds', distinct: 6, generated: 6, depth: 6 },
   { constants: { servers: 2, maxTerm: 2, maxLog: 1, transfers: 1, inFlight: 1, isElected: true }, expect: 'holds', distinct: 41, generated: 51, depth: 16 },

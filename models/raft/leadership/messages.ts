@@ -1,7 +1,7 @@
 /** Messages beyond the paper's Figure 2: PreVote (the dissertation, section 9.6) and TimeoutNow (section 3.10). */
 import type { CoreMessage } from '../messages.ts'
 
-/** Asks whether a vote would be granted in a term to come. Nobody changes its state for it. */
+/** Requests a non-binding vote for a future term. It does not change the receiver's state. */
 export interface PreVote {
   kind: 'preVote'
   /** The term of the election that the sender would start. */
@@ -12,12 +12,12 @@ export interface PreVote {
 
 export interface PreVoteResult {
   kind: 'preVoteResult'
-  /** If granted, the term that was asked for; else the term of the receiver, which is not behind it. */
+  /** The requested term if the pre-vote is granted, otherwise the receiver's current term. */
   term: number
   voteGranted: boolean
 }
 
-/** Tells the receiver to start an election at once: its leader hands over. */
+/** Makes the target of a leadership transfer start an election at once. */
 export interface TimeoutNow {
   kind: 'timeoutNow'
   term: number

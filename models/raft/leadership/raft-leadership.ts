@@ -1,13 +1,13 @@
 /**
- * How leadership of Raft comes, stays and is handed over, with time as far as that takes.
+ * Raft's PreVote and leadership transfer, with enough timing assumptions to check liveness.
  *
- *  - PreVote (the dissertation, section 9.6): before it starts an election, a server asks whether it could win. Otherwise a server that
- *    is cut off counts up its term, and deposes a leader that works when it comes back.
- *  - Transfer (section 3.10): a leader takes no more requests, brings the target up to date, and tells it to start an election at once.
+ * - PreVote (the dissertation, section 9.6): a server checks that it could win before it starts an election. Otherwise an isolated server
+ *   increments its term and deposes a healthy leader when it rejoins.
+ * - Transfer (section 3.10): the leader stops accepting requests, brings the target up to date and sends it TimeoutNow.
  *
- * With `isTimely`, messages are fast and timeouts long (the paper, section 5.6: broadcastTime << electionTimeout): a server times out
- * only if it reaches no leader and nothing that it could wait for is on its way; so votes do not split, and what has to happen in the
- * end does happen. Without it, timeouts strike at any moment, and only safety is promised.
+ * `isTimely` models broadcastTime << electionTimeout (the paper, section 5.6): a server times out only if it reaches no leader and no
+ * deliverable message is in flight. Votes then do not split, and the liveness properties hold. Without it, timeouts occur at any moment and
+ * only safety is checked.
  *
  * Source: Ongaro, Consensus: Bridging Theory and Practice, Stanford 2014, sections 3.10, 4.2.3 and 9.6.
  */
@@ -65,13 +65,13 @@ export const raftLeadership: Model = defineModel({
   state: (c) => ({
     server: cells<Server>(c.servers, (i) => (c.isElected ? electedFirst(i, c.servers) : newServer)),
     net: network<LeadershipMessage>({ nodes: c.servers }),
-    /** Who has granted its pre-vote, in order, where a server has asked for them. */
+    /** The sorted pre-votes that each server has collected, or null if it is not in a pre-vote phase. */
     preVotes: cells<readonly Id[] | null>(c.servers, null),
-    /** To whom a leader hands over, and whether it has told it. */
+    /** Each leader's transfer in progress: the target, and whether TimeoutNow has been sent. */
     handover: cells<{ to: Id; isTold: boolean } | null>(c.servers, null),
     /** Whether the last server is cut off from the others. */
     isCut: cell<boolean>(false),
-    /** How many cuts, transfers and crashes there may still be. */
+    /** Remaining budgets. */
     cuts: cell(c.cuts),
     transfers: cell(c.transfers),
     crashes: cell(c.crashes),
@@ -83,14 +83,14 @@ export const raftLeadership: Model = defineModel({
     type Draft = Parameters<Parameters<typeof on.receive<'net'>>[1]['then']>[0]
 
     const reaches = ({ isCut }: Pick<View, 'isCut'>, i: Id, j: Id): boolean => !isCut || (i !== last && j !== last)
-    /** Whether a server has heard of a leader within an election timeout. Where time does not count, it may have been longer ago. */
+    /** Returns whether the server has heard from a leader within an election timeout. Always false without `isTimely`. */
     const hearsLeader = (s: Pick<View, 'server' | 'isCut'>, i: Id): boolean =>
       c.isTimely &&
       ids(c.servers).some((j) => s.server[j].role.is === 'leader' && s.server[j].currentTerm >= s.server[i].currentTerm && reaches(s, i, j))
-    /** Whether nothing is on its way that can arrive. */
+    /** Returns whether no deliverable message is in flight. */
     const isQuiet = (s: View): boolean => ids(c.servers).every((to) => s.net.pending(to).every(({ from }) => !reaches(s, from, to)))
 
-    /** Lets a server act, and drops what was tied to its term or its role. */
+    /** Applies `step` to server `i`, and clears pre-votes and transfers that a change of term or role invalidates. */
     const act = (s: Draft, i: Id, step: (server: Server) => void): void => {
       const server = s.server[i]
       const term = server.currentTerm
@@ -102,7 +102,7 @@ export const raftLeadership: Model = defineModel({
     const campaign = (s: Draft, i: Id): void =>
       act(s, i, (server) => startElection(server, i, cluster, (request) => s.net.broadcast(i, request)))
 
-    /** Section 9.6: asks for pre-votes, without a new term. */
+    /** Section 9.6: requests pre-votes without incrementing the term. */
     const startPreVote = (s: Draft, i: Id): void => {
       const { lastLogIndex, lastLogTerm } = requestVote(s.server[i])
       s.preVotes[i] = [i]
@@ -112,8 +112,8 @@ export const raftLeadership: Model = defineModel({
 
     return {
       /**
-       * Enabled iff the server does not lead, has a term left, hears no leader, and nothing is on its way that it could wait for. Timeouts
-       * are random (section 5.2), so that no server is forestalled for ever, such as by one whose log is too old to win: strong fairness.
+       * Enabled iff the server is not the leader, is below `maxTerm` and, with `isTimely`, hears no leader on a quiet network. Strong
+       * fairness models randomized timeouts (section 5.2): a server is not preempted forever by one whose log is too old to win.
        */
       timeout: on.action({
         each: ids(c.servers),
@@ -124,14 +124,14 @@ export const raftLeadership: Model = defineModel({
         },
         then: (s, i) => (c.preVote ? startPreVote(s, i) : campaign(s, i)),
       }),
-      /** Leaders 2: enabled iff the server leads, does not hand over, and its log has room. It appends a client's request. */
+      /** Leaders 2: enabled iff the server is a leader with no transfer in progress and room in its log. It appends a client's request. */
       clientRequest: on.action({
         each: ids(c.servers),
         when: (s, i) => s.server[i].role.is === 'leader' && s.handover[i] === null && s.server[i].log.length < c.maxLog,
         then: (s, i) => act(s, i, (server) => takeRequest(server, i, cluster, correct)),
       }),
       replicate: on.action({ ...replicate(c.servers), fair: 'weak' }),
-      /** Enabled iff a message is on its way to the server, and not cut off. */
+      /** Enabled iff a message is in flight to the server and its link is not cut. */
       receive: on.receive('net', {
         fair: 'weak',
         when: (s, i, _, from) => reaches(s, i, from),
@@ -160,7 +160,7 @@ export const raftLeadership: Model = defineModel({
             .with({ kind: P.union('requestVote', 'requestVoteResult', 'appendEntries', 'appendEntriesResult') }, (core) =>
               act(s, i, (server) => {
                 observeTerm(server, core.term)
-                // Who hears from a leader asks for no more pre-votes.
+                // Hearing from the current leader ends the pre-vote phase.
                 if (core.kind === 'appendEntries' && core.term === server.currentTerm) s.preVotes[i] = null
                 const reply = react(server, i, core, from, cluster, correct)
                 if (reply !== null) s.net.send(i, from, reply)
@@ -176,7 +176,7 @@ export const raftLeadership: Model = defineModel({
         }),
       ),
 
-      /** Enabled iff cuts are left. Messages from and to the last server wait. */
+      /** Isolates the last server, if cuts remain. Its messages are delayed until it rejoins. */
       cutOff: on.action({
         when: (s) => s.cuts > 0 && !s.isCut,
         then: (s) => {
@@ -184,7 +184,7 @@ export const raftLeadership: Model = defineModel({
           s.isCut = true
         },
       }),
-      /** Enabled iff the last server is cut off, which it is not for ever. */
+      /** Enabled iff the last server is isolated. Weak fairness ensures that it rejoins. */
       comeBack: on.action({
         fair: 'weak',
         when: (s) => s.isCut,
@@ -193,7 +193,9 @@ export const raftLeadership: Model = defineModel({
         },
       }),
 
-      /** Section 3.10, step 1: enabled iff the server leads, a term is left, and it does not hand over yet. It takes no more requests. */
+      /**
+       * Section 3.10, step 1: enabled iff the server is a leader below `maxTerm` with no transfer in progress. It stops accepting requests.
+       */
       handOver: on.action({
         each: links(c.servers),
         when: (s, [i]) =>
@@ -203,7 +205,7 @@ export const raftLeadership: Model = defineModel({
           s.handover[i] = { to: j, isTold: false }
         },
       }),
-      /** Steps 2 and 3: enabled iff the target has the whole log. The leader tells it to start an election. */
+      /** Steps 2 and 3: enabled iff the target has the whole log. The leader sends it TimeoutNow. */
       timeoutNow: on.action({
         each: ids(c.servers),
         fair: 'weak',
@@ -220,7 +222,7 @@ export const raftLeadership: Model = defineModel({
           s.net.send(i, handover.to, { kind: 'timeoutNow', term: s.server[i].currentTerm })
         },
       }),
-      /** "If leadership transfer does not complete after about an election timeout": enabled iff the target was told. The leader goes on. */
+      /** "If leadership transfer does not complete after about an election timeout": the leader aborts it after TimeoutNow was sent. */
       giveUp: on.action({
         each: ids(c.servers),
         fair: 'weak',
@@ -272,7 +274,7 @@ export const raftLeadership: Model = defineModel({
         }),
     }
   },
-  /** Nothing is on its way and no term is left, or all hear a leader that has nothing left to do. */
+  /** Terminal states have no messages or terms left, or an idle leader that every server hears. */
   done: (s) => s.server.every(isSettled),
   boundary: (s, c) => s.net.size <= c.inFlight,
   ignoreOutside: 'more messages in flight are late or repeated ones, which delay an election but do not prevent it',

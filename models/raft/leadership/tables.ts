@@ -1,4 +1,4 @@
-/** What PreVote is for. */
+/** The effect of PreVote on disruptive servers. */
 import type { Table } from '../../../checker/index.ts'
 
 const cutOff = { servers: 3, maxTerm: 2, maxLog: 0, cuts: 1, inFlight: 2, isElected: true }

@@ -1,4 +1,4 @@
-/** Published mistakes in changing the membership of a cluster. */
+/** Known bugs in membership changes. */
 import type { Bug } from '../../../checker/index.ts'
 
 type BugName = 'single-server-change-before-own-term' | 'several-servers-at-once' | 'second-change-before-first' | 'joint-majority-of-all'

@@ -1,27 +1,30 @@
 /**
- * Configurations in the log (the dissertation, section 4.1): a server uses the latest one in its log, committed or not, and goes
- * back to the one before when that entry is deleted.
+ * Configurations in the log (the dissertation, section 4.1). A server uses the latest one in its log, committed or not, and reverts to the
+ * previous one if that entry is deleted.
  */
 import { type Id, ids } from '../../../checker/index.ts'
 import type { Configuration, RaftLog } from '../log.ts'
 import type { Cluster } from '../server.ts'
 
-/** The configuration by which a server with this log decides. */
+/** Returns the latest configuration in the log, or `initial`. */
 export function configurationOf(log: RaftLog, initial: Configuration): Configuration {
   return log.findLast(({ configuration }) => configuration !== undefined)?.configuration ?? initial
 }
 
-/** The index of the entry that brought it, 0 for the initial one. */
+/** Returns the index of the latest configuration entry, or 0 if there is none. */
 export function configurationIndex(log: RaftLog): number {
   return log.findLastIndex(({ configuration }) => configuration !== undefined) + 1
 }
 
-/** All who belong to a configuration: during joint consensus those of both. */
+/** Returns all servers of a configuration, including the old ones during joint consensus. */
 export function everybody({ members, old }: Configuration): readonly Id[] {
   return old === null ? members : [...new Set([...members, ...old])].sort()
 }
 
-/** Section 4.3: during joint consensus, agreement takes separate majorities of the old and of the new configuration. */
+/**
+ * Section 4.3: returns whether `voterIds` form a quorum. Joint consensus needs separate majorities of the old and new configurations.
+ * `isUnion` is the bug that takes one majority of their union.
+ */
 export function decides(who: Iterable<Id>, { members, old }: Configuration, isUnion: boolean): boolean {
   const voters = old === null ? [members] : isUnion ? [everybody({ members, old })] : [members, old]
   const missing = voters.map(({ length }) => Math.floor(length / 2) + 1)
@@ -32,12 +35,12 @@ export function decides(who: Iterable<Id>, { members, old }: Configuration, isUn
   return false
 }
 
-/** A server whose log names the members counts them, itself only if it is one of them. */
+/** Returns a cluster whose quorums follow the configuration in a server's log. A server counts itself only if it is a member. */
 export function changingCluster(servers: number, initial: Configuration, isUnion: boolean): Cluster {
   return { servers, isQuorum: (who, log) => decides(who, configurationOf(log, initial), isUnion) }
 }
 
-/** The sets of servers to which a configuration may change in one step: with one server more or less, or any. */
+/** Returns the non-empty member sets reachable in one change: those that differ by one server if `isSingle`, otherwise all others. */
 export function targets(servers: number, from: readonly Id[], isSingle: boolean): Id[][] {
   const all = Array.from({ length: 2 ** servers - 1 }, (_, mask) => ids(servers).filter((i) => ((mask + 1) >> i) & 1))
   return all.filter((to) => {

@@ -6,7 +6,7 @@ export const instances: readonly Instance[] = [
   { constants: { servers: 3, members: 2, changes: 1, elections: 1 }, expect: 'holds', distinct: 449, generated: 970, depth: 24 },
   { constants: { servers: 2, members: 1, changes: 2, elections: 1, method: 'joint', crashes: 1 }, expect: 'holds', distinct: 398, generated: 674, depth: 30 },
 
-  // The constants of the known bugs, without them.
+  // The constants of the known bugs with the bugs switched off.
   { constants: { servers: 3, members: 3, changes: 1, elections: 1, inFlight: 2, method: 'single' }, expect: 'holds', distinct: 2_319, generated: 4_890, depth: 17 },
   { constants: { servers: 3, members: 3, changes: 2, elections: 1, inFlight: 2, method: 'single' }, expect: 'holds', distinct: 8_693, generated: 18_596, depth: 28 },
   { constants: { servers: 3, members: 3, changes: 1, elections: 1, inFlight: 2, method: 'joint' }, expect: 'holds', distinct: 9_382, generated: 20_359, depth: 27 },

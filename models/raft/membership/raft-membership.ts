@@ -1,13 +1,13 @@
 /**
- * Raft whose cluster changes while it works. A configuration is an entry of the log, and a server uses the latest one that it has.
+ * Raft membership changes. A configuration is a log entry, and each server uses the latest one in its log.
  *
- *  - `single` (the dissertation, section 4.1): one server comes or goes at a time, so that majorities before and after share a server.
- *    Before a leader begins, it has to have committed an entry of its own term: without this rule, found in 2015, two changes by
- *    two leaders from one configuration can have majorities that share none.
- *  - `joint` (section 4.3; the paper, section 6): any servers come and go. In between, a joint configuration needs the majority of both.
+ * - `single` (the dissertation, section 4.1): one server joins or leaves at a time, so the old and new majorities overlap. A leader must
+ *   first commit an entry of its own term. Without this rule, added in 2015, two leaders can change the same configuration into two with
+ *   disjoint majorities.
+ * - `joint` (section 4.3; the paper, section 6): any change is allowed, through a joint configuration that needs both majorities.
  *
- * Source: Ongaro, Consensus: Bridging Theory and Practice, Stanford 2014, chapter 4; Ongaro & Ousterhout 2014, section 6;
- * Ongaro, bug in single-server membership changes, raft-dev mailing list, 10 July 2015.
+ * Source: Ongaro, Consensus: Bridging Theory and Practice, Stanford 2014, chapter 4; Ongaro & Ousterhout 2014, section 6; Ongaro, bug in
+ * single-server membership changes, raft-dev mailing list, 10 July 2015.
  */
 import { cell, cells, defineModel, type Id, ids, type Model, network, UserError } from '../../../checker/index.ts'
 import { links } from '../../parts/links.ts'
@@ -66,9 +66,9 @@ export const raftMembership: Model = defineModel({
     return {
       server: cells<Server>(c.servers, (i) => (i < c.members ? electedFirst(i, c.servers, [{ term: 1, leader: 0, index: 1 }]) : newServer)),
       net: network<CoreMessage>({ nodes: c.servers }),
-      /** How many changes may still begin. */
+      /** Number of membership changes remaining. */
       changes: cell(c.changes),
-      /** How many elections servers may still start. */
+      /** Number of elections remaining. */
       elections: cell(c.elections),
       crashes: cell(c.crashes),
     }
@@ -85,7 +85,7 @@ export const raftMembership: Model = defineModel({
     const isAtomic = c.calls === 'atomic'
     const current = ({ log }: Server): Configuration => configurationOf(log, initial)
 
-    /** Lets a server act, and then do what a leader does of itself: begin its term with a no-op, and end what it has begun. */
+    /** Applies `step` to a server. A new leader then appends a no-op, and a leader advances any committed configuration change. */
     const act = (server: Server, i: Id, step: (server: Server) => void): void => {
       const wasLeader = server.role.is === 'leader'
       step(server)
@@ -93,7 +93,7 @@ export const raftMembership: Model = defineModel({
       if (!wasLeader) takeRequest(server, i, cluster, correct)
       const configuration = current(server)
       if (configurationIndex(server.log) > server.commitIndex) return
-      // Section 4.3: once the joint configuration is committed, the leader goes on to the new one.
+      // Section 4.3: once the joint configuration is committed, the leader appends the new one.
       if (configuration.old !== null) {
         takeRequest(server, i, cluster, correct, { configuration: { members: configuration.members, old: null } })
       }
@@ -101,7 +101,7 @@ export const raftMembership: Model = defineModel({
       if (!everybody(current(server)).includes(i) && configurationIndex(server.log) <= server.commitIndex) server.role = { is: 'follower' }
     }
 
-    /** Handles a message, whatever configuration its sender is part of, and answers it. */
+    /** Handles a message, whether or not its sender is a member, and returns the reply. */
     const handled = (server: Server, i: Id, message: CoreMessage, from: Id): CoreMessage | null => {
       let reply: CoreMessage | null = null
       act(server, i, () => {
@@ -111,13 +111,13 @@ export const raftMembership: Model = defineModel({
       return reply
     }
 
-    /** A call that is one step: the request arrives, and its result. One that is lost is one that is not made. */
+    /** Performs an RPC atomically: request and reply in one step. A lost RPC is equivalent to one that is never made. */
     const call = (servers: Record<number, Server>, i: Id, j: Id, request: CoreMessage): void => {
       const result = handled(servers[j] as Server, j, request, i)
       if (result !== null) handled(servers[i] as Server, i, result, j)
     }
 
-    /** Section 4.1: whether the leader may begin a change. */
+    /** Section 4.1: returns whether the server is a leader that may begin a change. */
     const mayChange = (server: Server): boolean => {
       const isLatestCommitted = configurationIndex(server.log) <= server.commitIndex || bug('second-change-before-first')
       const ownsCommitIndex = termAt(server.log, server.commitIndex) === server.currentTerm || bug('single-server-change-before-own-term')
@@ -125,7 +125,7 @@ export const raftMembership: Model = defineModel({
     }
 
     return {
-      /** Followers 2, Candidates 4: enabled iff the server does not lead, elections are left, and it is part of its configuration. It starts an election. */
+      /** Followers 2, Candidates 4: enabled iff elections remain and the server is a member but not the leader. It starts an election. */
       timeout: on.action({
         each: ids(c.servers),
         when: (s, i) => s.elections > 0 && s.server[i].role.is !== 'leader' && everybody(current(s.server[i])).includes(i),
@@ -138,7 +138,9 @@ export const raftMembership: Model = defineModel({
           })
         },
       }),
-      /** Leaders 3: enabled iff the server leads, the follower is part of its configuration and may lack an entry, and no result is awaited from it. */
+      /**
+       * Leaders 3: enabled iff the server is the leader, and the follower is a member that may lack an entry and has no reply outstanding.
+       */
       replicate: on.action({
         each: links(c.servers),
         when: (s, [i, j]) => lacksEntries(s.server[i], j) && !isAwaiting(s.server[i], j) && everybody(current(s.server[i])).includes(j),
@@ -149,7 +151,7 @@ export const raftMembership: Model = defineModel({
         },
       }),
       ...(isAtomic && {
-        /** Enabled iff the server is a candidate, and the other one is part of its configuration and has not voted for it. It asks for the vote. */
+        /** Enabled iff server i is a candidate and j is a member that has not voted for it. It performs the RequestVote RPC. */
         askForVote: on.action({
           each: links(c.servers),
           when: (s, [i, j]) => {
@@ -159,7 +161,7 @@ export const raftMembership: Model = defineModel({
           then: (s, [i, j]) => call(s.server, i, j, requestVote(s.server[i])),
         }),
       }),
-      /** Enabled iff a message is on its way to the server. */
+      /** Enabled iff a message is in flight to the server. */
       receive: on.receive('net', {
         then: (s, i, message, from) => {
           const reply = handled(s.server[i], i, message, from)
@@ -200,7 +202,7 @@ export const raftMembership: Model = defineModel({
         ),
       }),
   }),
-  /** Nothing is on its way and no election is left. Then no leader awaits a result, or has an entry of its own term that is not committed. */
+  /** Terminal states have no messages or elections left. No leader then awaits a result or has an uncommitted entry of its own term. */
   done: (s) => s.server.every(isSettled),
   boundary: (s, c) => s.net.size <= c.inFlight,
 })

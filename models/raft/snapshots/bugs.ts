@@ -1,4 +1,4 @@
-/** Published mistakes in compacting logs. */
+/** Known bugs in log compaction. */
 import type { Bug } from '../../../checker/index.ts'
 
 type BugName = 'snapshot-forgets-last-term' | 'snapshot-discards-what-follows'

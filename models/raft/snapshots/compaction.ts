@@ -1,8 +1,8 @@
 /**
- * Log compaction (the paper, section 7): a snapshot of the state machine stands for the entries that led to it.
+ * Log compaction (the paper, section 7): a snapshot of the state machine replaces the entries that produced it.
  *
- * Entries keep their places in the list, so that the rules of replication need not know of compaction: those that a snapshot covers
- * are blank, and of the last one its index and term are left, which is all that a snapshot remembers of it.
+ * Discarded entries are blanked instead of removed, so indices do not shift and the replication rules work unchanged. The last one retains
+ * its index and term, as a snapshot does.
  */
 import { type RaftEntry, type RaftLog, termAt } from '../log.ts'
 import type { AppendEntries, AppendEntriesResult } from '../messages.ts'
@@ -10,10 +10,10 @@ import { asLeader, commit, type Server } from '../server.ts'
 
 /** Figure 12. */
 export interface Snapshot {
-  /** The index of the last entry that it covers, 0 for none. */
+  /** The index of the last included entry, or 0 if there is no snapshot. */
   lastIndex: number
   lastTerm: number
-  /** The state machine. Which one does not matter to Raft: any is a function of the entries that it has applied. */
+  /** The state machine, represented by the entries applied to it, of which any state machine is a function. */
   state: readonly RaftEntry[]
 }
 
@@ -31,12 +31,12 @@ export interface InstallSnapshot {
 
 export const noSnapshot: Snapshot = { lastIndex: 0, lastTerm: 0, state: [] }
 
-/** The log as if nothing had been discarded, for those who judge. */
+/** Returns the server with its discarded entries restored, for checking properties. */
 export function whole(server: CompactedServer): Server {
   return { ...server, log: wholeLog(server) }
 }
 
-/** A server takes a snapshot of what it has applied, and discards these entries. */
+/** Snapshots the applied entries and discards them from the log. */
 export function compact(server: CompactedServer, forgetsTerm: boolean): void {
   const { log, lastApplied: lastIndex } = server
   const lastTerm = forgetsTerm ? 0 : termAt(log, lastIndex)
@@ -76,7 +76,7 @@ export function answerInstallSnapshot(server: CompactedServer, request: InstallS
   return result
 }
 
-/** An AppendEntries without what the receiver's snapshot covers: that is committed, and so the same in the log of every leader. */
+/** Strips the entries that the receiver's snapshot covers from an AppendEntries. They are committed, so every leader has the same ones. */
 export function withoutCovered(request: AppendEntries, { lastIndex, lastTerm }: Snapshot): AppendEntries {
   const covered = lastIndex - request.prevLogIndex
   if (covered <= 0) return request
@@ -87,7 +87,7 @@ function wholeLog({ log, snapshot }: CompactedServer): RaftEntry[] {
   return [...snapshot.state, ...log.slice(snapshot.lastIndex)]
 }
 
-/** The log whose entries up to the snapshot's last one are discarded. */
+/** Returns the log with the entries that the snapshot covers blanked. */
 function discarded({ lastIndex, lastTerm }: Snapshot, log: RaftLog): RaftEntry[] {
   const blanks = Array.from({ length: lastIndex - 1 }, (): RaftEntry => ({ term: 0, leader: -1, index: 0 }))
   return [...blanks, { term: lastTerm, leader: -1, index: lastIndex }, ...log.slice(lastIndex)]

@@ -1,6 +1,6 @@
 /**
- * Raft whose servers discard what they have applied. Each takes snapshots of its state machine on its own; a leader sends its
- * snapshot to a follower that needs an entry which the leader no longer has.
+ * Raft with log compaction. Each server takes snapshots independently, and a leader sends its snapshot to a follower that needs a discarded
+ * entry.
  *
  * Source: Ongaro & Ousterhout 2014, section 7, Figures 12 and 13; Ongaro, Consensus: Bridging Theory and Practice, 2014, chapter 5.
  */
@@ -61,7 +61,7 @@ export const raftSnapshots: Model = defineModel({
     net: network<Message>({ nodes: c.servers, duplicates: c.duplicates }),
     crashes: cell(c.crashes),
   }),
-  /** Whom all have elected is told from the others. */
+  /** With `isElected`, server 0 is the initial leader and is not interchangeable. */
   symmetry: (c) => ({ ids: c.isElected ? ids(c.servers - 1, 1) : ids(c.servers), in: { server: serverNames, net: messageNames } }),
   roles: (c) => ({ server: c.servers }),
   actions: (on, c, bug) => {
@@ -83,7 +83,7 @@ export const raftSnapshots: Model = defineModel({
           s.net.send(i, j, needsSnapshot(server, j) ? installSnapshot(server, j) : appendEntries(server, j))
         },
       }),
-      /** Enabled iff a message is on its way to the server. */
+      /** Enabled iff a message is in flight to the server. */
       receive: on.receive('net', {
         then: (s, i, message, from) => {
           const server = s.server[i]
@@ -99,7 +99,7 @@ export const raftSnapshots: Model = defineModel({
           if (reply !== null) s.net.send(i, from, reply)
         },
       }),
-      /** What the snapshot covers is known to be committed. */
+      /** A restarted server recovers its commitIndex from its snapshot. */
       restart: on.action(
         crash(c.servers, (s, i) => {
           s.server[i].commitIndex = s.server[i].snapshot.lastIndex
@@ -119,7 +119,7 @@ export const raftSnapshots: Model = defineModel({
         ),
       }),
   }),
-  /** Nothing is on its way and no term is left. Then no leader awaits a result, or has an entry of its own term that is not committed. */
+  /** Terminal states have no messages or terms left. No leader then awaits a result or has an uncommitted entry of its own term. */
   done: (s) => s.server.every(isSettled),
   boundary: (s, c) => s.net.size <= c.inFlight,
 })
