@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import fc from 'fast-check'
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { raft } from '../models/index.ts'
-import { counter, queue, register, type Spec, verify } from '../properties/index.ts'
+import { counter, keyValue, queue, register, type Spec, verify } from '../properties/index.ts'
 import { linearizable } from './fast-check.ts'
 import { type Recorder, recorder, TimeoutError, transactionRecorder, verifyFile } from './traces.ts'
 import './vitest.ts'
@@ -53,6 +53,31 @@ describe.each([
     expect(() => expect(record).toBeSerializable()).toThrow('no read succeeded')
     expect(() => expect(record).not.toSatisfyIsolation('read-committed')).toThrow('no read succeeded')
   })
+})
+
+it('fails if every write threw, unless a read saw one of them', async () => {
+  const recordRead = async (result: number | null): Promise<Recorder> => {
+    const record = recorder()
+    await expect(record.client().call('write', 1, throwing)).rejects.toThrow('broken')
+    await record.client().call('read', null, () => result)
+    return record
+  }
+  const unseen = await recordRead(null)
+  expect(() => expect(unseen).toBeLinearizable(register)).toThrow('no update succeeded')
+  expect(await recordRead(1)).toBeLinearizable(register)
+})
+
+it('accepts false from a delete only if the key was missing', async () => {
+  const record = recorder()
+  const client = record.client()
+  const map = new Map<string, string>()
+  const remove = (): Promise<boolean> => client.call('delete', null, () => map.delete('k'), { key: 'k' })
+  const put = (): Promise<void> => client.call('put', 'a', () => void map.set('k', 'a'), { key: 'k' })
+  for (const step of [remove, put, remove, remove, put]) await step()
+  expect(record).toBeLinearizable(keyValue)
+  map.clear()
+  await remove()
+  expect(() => expect(record).toBeLinearizable(keyValue)).toThrow('the values that delete returned')
 })
 
 it('a pending call beside a successful read passes with a warning', async () => {

@@ -184,6 +184,100 @@ describe('an unknown field', () => {
   })
 })
 
+describe('a field that may decide the verdict', () => {
+  /** A stale read if the times 1, 7 and 4 apply, and a correct one in the order of the lines. */
+  const reordered = (at: (time: number) => object): string =>
+    events(['write', 1, at(2), at(1)], ['read', null, { value: 1, ...at(8) }, at(7)], ['write', 2, at(5), at(4)])
+  const stale = (read: object, all: object = {}): string => events(['write', 1, {}, all], ['write', 2, {}, all], ['read', null, read, all])
+
+  it.each<[string, (time: number) => object]>([
+    ['stamp', (seconds) => ({ stamp: { seconds, nanos: 0 } })],
+    ['meta.time', (time) => ({ meta: { time } })],
+    ['seq', (seq) => ({ seq })],
+  ])('is rejected if it reorders the events: %s', (name, at) => {
+    expect(verdictOf(reordered(at))).toContain(`rename ${name} to time`)
+  })
+
+  it('is ignored if it numbers the events of each client separately', () => {
+    expect(
+      verdictOf(
+        events(
+          ['write', 1, { seq: 2 }, { seq: 1 }],
+          ['write', 2, { seq: 2 }, { seq: 1 }],
+          ['read', null, { value: 1, seq: 2 }, { seq: 1 }],
+        ),
+      ),
+    ).toBe('violated')
+  })
+
+  it('is rejected if it is a constant time that hides a violation', () => {
+    expect(verdictOf(stale({ value: 1 }, { time: 0 }))).toContain('the field time, which is the same in every event')
+    expect(verdictOf(stale({ value: 2 }, { time: 0 }))).toBe('holds')
+  })
+
+  it('is rejected if it is an index that contradicts the times', () => {
+    let index = 0
+    const text = reordered((time) => ({ time })).replaceAll('{', () => `{"index":${index++},`)
+    expect(verdictOf(text)).toContain('the field index or the field time')
+  })
+
+  it('is rejected if it holds the result of reads whose value is null', () => {
+    expect(verdictOf(stale({ got: 1 }))).toContain('the field got is the result of read')
+    expect([stale({ got: 2 }), stale({ latency: 1 }), stale({}, { lane: 1 })].map((text) => verdictOf(text))).toEqual([
+      'holds',
+      'holds',
+      'holds',
+    ])
+  })
+
+  it.each([{ rows_affected: 0 }, { matchedCount: 0 }, { conflict: true }])('is rejected if it reports a failed cas: %j', (fields) => {
+    for (const [from, read] of [
+      [1, 2],
+      [5, 1],
+    ])
+      expect(verdictOf(events(['write', 1, {}], ['cas', [from, 2], fields], ['read', null, { value: read }]))).toContain(
+        'the comparison of a cas failed',
+      )
+  })
+
+  it.each([{ rows_affected: 1 }, { conflict: false }, { retries: 0 }, { cached: true }])(
+    'is ignored beside a successful cas: %j',
+    (fields) => {
+      expect(verdictOf(events(['write', 1, {}], ['cas', [1, 2], fields], ['read', null, { value: 2 }]))).toBe('holds')
+    },
+  )
+
+  it('is rejected if it partitions the reads and writes like a key', () => {
+    const labelled = (name: string, label: string): string =>
+      verdictOf(
+        events(['write', 1, {}, { [name]: 'a' }], ['write', 2, {}, { [name]: 'b' }], ['read', null, { value: 1 }, { [name]: label }]),
+      )
+    expect(labelled('warehouse', 'a')).toContain('the field warehouse names the object')
+    expect([labelled('warehouse', 'b'), labelled('node', 'a')]).toEqual(['violated', 'violated'])
+    expect(verdictOf(events(['write', 1, {}, { sku: 'a' }], ['read', null, { value: 1 }, { sku: 'b' }]), { initial: 0 })).toContain(
+      'sku names',
+    )
+  })
+
+  it('is rejected if it says that a delete missed an existing key, unless it is a zero value of Go', () => {
+    const missed = { found: false }
+    expect(verdictOf(porcupine(['put', 'a', {}], ['delete', '', missed]))).toContain('a delete did not find its key')
+    expect(verdictOf(events(['put', 'a', {}], ['delete', null, missed]), as(keyValue))).toContain('the field found is the result of delete')
+    expect(verdictOf(porcupine(['delete', '', missed], ['put', 'a', {}]))).toBe('holds')
+    expect(warningsOf(porcupine(['put', 'a', missed], ['delete', '', missed]))).toEqual(['The field "found" of delete was ignored.'])
+  })
+
+  it('is rejected if it refuses a put that is later read, or is a text that the key never held', () => {
+    expect(verdictOf(porcupine(['put', 'b', { err: 'ErrVersion' }], ['get', '', 'b']))).toContain('put certainly had no effect')
+    expect(verdictOf(porcupine(['put', 'a', {}], ['append', 'b', 'zzz']))).toContain('the values that append returned')
+    for (const result of ['a', 'ab', 'STORED']) expect(verdictOf(porcupine(['put', 'a', {}], ['append', 'b', result]))).toBe('holds')
+  })
+})
+
+it('warns if every read returned nil and was left out', () => {
+  expect(warningsOf(events(['write', 1, {}], ['read', null, {}]))).toEqual([expect.stringContaining('No read was checked')])
+})
+
 describe('the values that writes return', () => {
   const puts = (...results: readonly unknown[]): string =>
     events(...results.map((value, i) => ['put', i + 1, { value }, { key: 'k' }] as const))

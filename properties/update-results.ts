@@ -6,13 +6,16 @@ import { HistoryError } from '../core/history-error.ts'
 import { equal, isList, keyOf, showValue, type Value } from '../core/value.ts'
 import { type HistoryJudgement, withAmbiguity } from './decision.ts'
 import type { HistoryEvent } from './history.ts'
-import { reportsFailure } from './outcome-fields.ts'
+import { classifyText, reportsFailure } from './outcome-fields.ts'
 import { outcomesOf } from './outcomes.ts'
 import { acknowledgement, isDone } from './signature.ts'
-import type { Apply, Operation, Spec } from './spec.ts'
+import type { Apply, Operation, Shape, Spec } from './spec.ts'
 
 /** The history is valid, but is linearizable only if the results of its writes are ignored. */
 export class UnexplainedResultsError extends HistoryError {}
+
+/** The result of a delete. Unlike an acknowledgement it may be false, which means that the key was missing. */
+export const deleteResult: Shape = { expected: 'anything', fits: () => true }
 
 interface Update {
   readonly f: string
@@ -36,7 +39,8 @@ export class UpdateResults {
   constructor(spec: Spec) {
     this.#spec = spec
     const unchecked = Object.entries(spec.signatures ?? {}).filter(
-      ([, { returns, refuses }]) => returns === acknowledgement || (returns === undefined && refuses === true && spec.results?.size === 0),
+      ([, { returns, refuses }]) =>
+        returns === acknowledgement || returns === deleteResult || (returns === undefined && refuses === true && spec.results?.size === 0),
     )
     this.#unchecked = new Set(unchecked.map(([f]) => f))
   }
@@ -48,7 +52,7 @@ export class UpdateResults {
     // The completion of an update invoked with null may name its argument.
     const input = (invocation.value ?? (f === 'delete' ? null : output)) as Value
     const update = { f, key, input, output, event: completion.index }
-    const isFirstInformative = !this.#informative.has(f) && output !== '' && output !== false && !isDone(output, input)
+    const isFirstInformative = !this.#informative.has(f) && output !== '' && (output !== false || f === 'delete') && !isDone(output, input)
     if (isFirstInformative) this.#informative.set(f, update)
     if (isFirstInformative || this.#updates.length < sampleLimit) this.#updates.push(update)
   }
@@ -111,7 +115,9 @@ export class UpdateResults {
 
   #returnsOnlyWrittenValues(names: readonly string[], initial: Value): boolean {
     const written = this.#writtenValues().add(keyOf(initial))
-    return this.#updates.every(({ f, input, output }) => !names.includes(f) || isDone(output, input) || written.has(keyOf(output)))
+    return this.#updates.every(
+      ({ f, input, output }) => !names.includes(f) || isDone(output, input) || output === false || written.has(keyOf(output)),
+    )
   }
 
   #mayBePrevious(f: string, initial: Value): boolean {
@@ -119,6 +125,9 @@ export class UpdateResults {
     const outputs = updates.map(({ output }) => output)
     const written = this.#writtenValues()
     const isWritten = (output: Value): boolean => written.has(keyOf(output))
+    if (f === 'delete' && outputs.includes(false)) return true
+    // An append returns the old or the new text, and neither needs to be the argument of any update.
+    if (f === 'append' && outputs.some(mayBeStoredText) && (outputs.length === 1 || new Set(outputs).size > 1)) return true
     // A constant, such as "STORED" or one affected row, is an acknowledgement.
     if (outputs.every((output) => equal(output, outputs[0] ?? null))) return false
     if (f === 'delete' && outputs.every(isBit)) return true
@@ -132,6 +141,11 @@ export class UpdateResults {
 }
 
 type AppendResult = 'previous' | 'new'
+
+/** Excludes acknowledgements such as "stored" or "APPENDED", and numbers such as versions. */
+function mayBeStoredText(value: Value): boolean {
+  return typeof value === 'string' && classifyText(value) !== 'success' && !/^(?:[A-Z_]{4,}|\d+)$/.test(value)
+}
 
 function isBit(value: Value): boolean {
   return value === 0 || value === 1
@@ -158,7 +172,9 @@ function withCheckedResults(spec: Spec, names: readonly string[], appendResult: 
       return outcomes.map((outcome) => {
         const expected = f === 'append' && appendResult === 'new' ? (outcome.state ?? state) : state
         const returns = (output: Value): boolean =>
-          equal(output, expected) || (isAbsent(output) && isAbsent(expected)) || (f === 'delete' && output === (isAbsent(expected) ? 0 : 1))
+          equal(output, expected) ||
+          (isAbsent(output) && isAbsent(expected)) ||
+          (f === 'delete' && (output === !isAbsent(expected) || output === (isAbsent(expected) ? 0 : 1)))
         return { ...outcome, returns }
       })
     }

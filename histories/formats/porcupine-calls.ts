@@ -107,13 +107,18 @@ class OutputReader {
   readonly #notes: ReadNotes
   /** The fields of written values. In a result they are data, even if they are called `status` or `found`. */
   readonly #dataFields = new Set<string>()
-  /** If no delete ever finds its key, `found: false` is only an unused field. */
+  /** Whether any delete found its key. If none did, `found: false` may be an unused field. */
   readonly #deletesReportPresence: boolean
+  /** Whether writes have a `found` flag too, which shows that all operations share one Go struct and its zero values. */
+  readonly #writesHavePresenceFlag: boolean
 
   constructor(records: readonly PorcupineRecord[], requests: readonly Request[], notes: ReadNotes) {
     this.#notes = notes
     for (const { argument } of requests)
       if (isRecord(argument)) for (const name of Object.keys(argument)) this.#dataFields.add(normalizeName(name))
+    this.#writesHavePresenceFlag = records.some(
+      (record, i) => /^(?:put|write|append)$/.test(requests[i]?.f ?? '') && this.#split(record, 'put').fields.some(isPresenceFlag),
+    )
     this.#deletesReportPresence = records.some(
       (record, i) => requests[i]?.f === 'delete' && this.#split(record, 'delete').fields.some(({ signal }) => signal === 'present'),
     )
@@ -124,7 +129,7 @@ class OutputReader {
     const call: PorcupineCall = { f, key, input: argument, output: result, isUnknown: false }
     // Only a read uses its `found` flag.
     const decisive = selectDecisive(fields.filter((field) => isLookupName(f) || !isPresenceFlag(field)))
-    if (decisive === null || decisive.signal === 'success') return isLookupName(f) ? call : this.#applyPresence(call, fields)
+    if (decisive === null || decisive.signal === 'success') return isLookupName(f) ? call : this.#applyPresence(call, fields, record.place)
     const { name, value, signal } = decisive
     const shown = `${name}: ${showValue(value, 40)}`
     const indeterminate: PorcupineCall = { ...call, output: null, isUnknown: true }
@@ -152,8 +157,9 @@ class OutputReader {
         return missing
       const mayMeanMissing = signal === 'error' && (typeof value === 'number' || /key|gone|nil\b/i.test(showValue(value)))
       if (isReadName(f) && mayMeanMissing && raise('that the key was missing', 'record a missing key as "found": false')) return missing
-      const mayBeDefinite = updateName.test(f) && !documentedName.test(normalizeName(name)) && /^(?:negative|conflict|error)$/.test(signal)
-      if (mayBeDefinite && raise(`that ${f} certainly had no effect`, 'remove the operation if so, otherwise record an "error"'))
+      const mayBeDefinite =
+        updateName.test(f) && (signal === 'conflict' || (!documentedName.test(normalizeName(name)) && /^(?:negative|error)$/.test(signal)))
+      if (mayBeDefinite && raise(`that ${f} certainly had no effect`, 'remove the operation if so, otherwise record "error": "unknown"'))
         return null
       const isRejected = signal === 'conflict' || signal === 'missing'
       if (f === 'cas' && isRejected && raise('that the comparison failed', 'record a failed comparison as the Output false'))
@@ -166,12 +172,19 @@ class OutputReader {
   }
 
   /** Turns the `found` flag of a delete into the number of deleted keys. */
-  #applyPresence(call: PorcupineCall, fields: readonly OutcomeField[]): PorcupineCall {
+  #applyPresence(call: PorcupineCall, fields: readonly OutcomeField[], place: string): PorcupineCall {
     const flag = fields.find(isPresenceFlag)
     if (flag === undefined) return call
     if (call.f === 'delete' && this.#deletesReportPresence && isZero(call.output))
       return { ...call, output: flag.signal === 'present' ? 1 : 0 }
-    if (flag.signal === 'present') this.#notes.warn(`flag ${call.f}`, () => `The field "${flag.name}" of ${call.f} was ignored.`)
+    if (call.f === 'delete' && isZero(call.output) && !this.#writesHavePresenceFlag) {
+      const question = `whether ${flag.name}: ${showValue(flag.value)} means that a delete did not find its key`
+      const remedy = 'record "found": true for deletes that find their key, or remove the field'
+      const wasMissing = this.#notes.raise('delete flag', () => ({ place, question, remedy, threatens: 'holds' }))
+      return wasMissing ? { ...call, output: false } : call
+    }
+    if (flag.signal === 'present' || call.f === 'delete')
+      this.#notes.warn(`flag ${call.f}`, () => `The field "${flag.name}" of ${call.f} was ignored.`)
     return call
   }
 

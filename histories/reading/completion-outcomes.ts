@@ -35,6 +35,16 @@ const isResultName = memoizeByText((name) =>
   /^(?:result|res|ret|retval|return(?:ed)?|output|response|reply|prev|previous|old|new)(?: val(?:ue)?)?$/.test(splitWords(name)),
 )
 
+/** Returns the truth value with which a field such as `rows_affected` or `conflict` reports a failed comparison; null for other fields. */
+const failedComparisonFlag = memoizeByText((name): boolean | null => {
+  const words = splitWords(name)
+  if (/\b(?:conflict(?:ed)?|mismatch(?:ed)?|refused|unchanged|noop|not|failed)\b/.test(words)) return true
+  return /\b(?:rows?|rowcount|affected|match(?:ed|es)?|modified|updated|changed|changes|replaced|written|applied)\b/.test(words) &&
+    !/\b(?:leader|term|cache|read|scanned|examined|at|index)\b/.test(words)
+    ? false
+    : null
+})
+
 export interface OutcomeOptions {
   /** Whether the program that wrote the file fills in zero values, as Go does. */
   readonly hasZeroValues: boolean
@@ -95,6 +105,9 @@ export class CompletionOutcomes {
     const { initial, hasCustomSpec } = this.#notes.context
     if (!isLookup(f) || hasCustomSpec) {
       this.#notes.ignoreField(name)
+      if (f !== 'delete' || !isFlag || hasCustomSpec || !isDone(outcome.value, null)) return
+      if (signal === 'missing') this.#raiseResultField(raw, f, name)
+      if (this.#notes.usesAlternative(`result ${name}`)) outcome.value = signal === 'present'
       return
     }
     outcome.observed = true
@@ -191,6 +204,15 @@ export class CompletionOutcomes {
   /** An update may repeat its argument in `value` and carry its real result in another field. */
   #inspectResultFields(raw: RawEvent, f: string, others: ReadonlyMap<string, Value>, outcome: InterpretedCompletion): void {
     for (const [name, value] of others) {
+      const isFlag = typeof value === 'boolean' || value === 0 || value === 1
+      if (f === 'cas' && isFlag && failedComparisonFlag(name) === Boolean(value) && classifyField(name, value) === null) {
+        const hasFailed = this.#raise(raw, `comparison ${name}`, () => ({
+          question: `whether ${name}: ${value} means that the comparison of a cas failed`,
+          remedy: 'record a failed comparison with the value false, or remove the field',
+          threatens: 'both',
+        }))
+        if (hasFailed) outcome.value = false
+      }
       if (!isResultName(name)) continue
       const isPrevious = /^(?:prev|old)/i.test(name)
       if (!isPrevious && (reportsFailure(value) || (value === false && /^(?:put|write|append)$/.test(f))))
@@ -198,14 +220,17 @@ export class CompletionOutcomes {
       const id = `result ${name}`
       const isAcknowledgement = typeof value === 'string' && value !== '' && classifyText(value) === 'success'
       if (value !== null && (typeof value === 'object' || isAcknowledgement)) continue
-      if (value !== null && !equal(value, outcome.value))
-        this.#raise(raw, id, () => ({
-          question: `whether the field ${quoted(name)} is the result of ${f}`,
-          remedy: `rename ${quoted(name)} to value, or remove it`,
-          threatens: 'both',
-        }))
+      if (value !== null && !equal(value, outcome.value)) this.#raiseResultField(raw, f, name)
       if (this.#notes.usesAlternative(id)) outcome.value = value
     }
+  }
+
+  #raiseResultField(raw: RawEvent, f: string, name: string): void {
+    this.#raise(raw, `result ${name}`, () => ({
+      question: `whether the field ${quoted(name)} is the result of ${f}`,
+      remedy: `rename ${quoted(name)} to value, or remove it`,
+      threatens: 'both',
+    }))
   }
 
   #raise({ line }: { readonly line: number }, id: string, describe: () => Omit<Ambiguity, 'id' | 'place'>): boolean {

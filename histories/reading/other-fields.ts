@@ -2,29 +2,33 @@
  * Handles the fields that Jepsen's events do not define. Most are reported as ignored. One that may be a timestamp or may name the
  * object raises an ambiguity, and takes the place of `time` or `key` when the file is read with the alternative meaning.
  */
-import { equal } from '../../core/value.ts'
+import { equal, isRecord } from '../../core/value.ts'
 import type { Value } from '../../properties/index.ts'
 import { isOutcomeField, memoizeByText, splitWords } from '../../properties/outcome-fields.ts'
 import type { RawEvent } from '../formats/raw-event.ts'
 import type { ReadNotes } from '../formats/read-notes.ts'
 import { quoted, type TextSource } from '../formats/text-source.ts'
 import { momentOf } from '../formats/time-unit.ts'
+import { FieldBehaviour } from './field-behaviour.ts'
 import { isNemesis } from './independent.ts'
 
 const timeWord =
   /^(?:\w*time\w*|ts|t|at|when|date|clock|epoch|ticks?|now|wall|mono\w*|unix\w*|[num]?s|secs?|seconds|(?:nano|micro|milli)\w*)$/
 const startWord = /^(?:start(?:ed)?|begin|began|call(?:ed)?|invoked?|sent|send)$/
 const endWord = /^(?:end(?:ed)?|finish(?:ed)?|stop(?:ped)?|return(?:ed)?|completed?|received?|recv)$/
-/** Words that make a number an identifier, a counter or a duration. */
+/** Words for a sequence number, which orders the events only if no value repeats. */
+const sequenceWord = /^(?:seq\w*|index|idx|i|n|no|nr|num|number)$/
+/** Words that make a number an identifier, a count or a duration. */
 const notTimeWord =
-  /^(?:\w*id|seq\w*|index|idx|i|n|no|nr|num\w*|count\w*|line\w*|attempts?|retr\w+|term|version|rev\w*|offset|latency|duration|elapsed|took|timeout|ttl|deadline|size|bytes|port)$/
+  /^(?:\w*id|count\w*|line\w*|attempts?|retr\w+|term|version|rev\w*|offset|latency|duration|elapsed|took|timeout|ttl|deadline|size|bytes|port)$/
 const keyName =
-  /^(?:object|obj|register|reg|item|entity|resource|variable|var|path|bucket|table|collection|namespace|queue|topic|account|lock|counter|row|cell|slot|doc|document|key)(?: ?(?:id|name|key))?$/
+  /^(?:object|obj|register|reg|item|entity|resource|variable|var|path|bucket|table|collection|namespace|queue|topic|account|lock|counter|row|cell|slot|doc|document|key|sku|product|user|customer|tenant|file|shard|partition)(?: ?(?:id|name|key))?$/
 
 interface FieldRole {
   /** Shared by the fields of one clock, such as `start_ms` and `end_ms`; null if the field cannot be a timestamp. */
   readonly clock: string | null
   readonly isNamedLikeTime: boolean
+  readonly isSequenceNumber: boolean
   readonly edge: 'start' | 'end' | null
   readonly mayBeKey: boolean
 }
@@ -36,6 +40,7 @@ const roleOf = memoizeByText((name): FieldRole => {
   return {
     clock: words.some((word) => notTimeWord.test(word)) ? null : clock,
     isNamedLikeTime: edge !== null || words.some((word) => timeWord.test(word)),
+    isSequenceNumber: words.some((word) => sequenceWord.test(word)),
     edge,
     mayBeKey: keyName.test(words.join(' ')),
   }
@@ -47,26 +52,34 @@ interface ClockEvidence {
   /** The value at each open invocation, until one operation has shown that the field advances. */
   readonly calls: Map<Value | undefined, number | bigint>
   advances: boolean
+  /** The first values of a sequence number. */
+  readonly seen: Set<number | bigint>
   /** The first line whose value does not exceed all before it. */
   disagreesAt: number | null
 }
 
 const clocksLimit = 20
+const seenLimit = 100_000
 
 export class OtherFields {
   readonly #source: TextSource
   readonly #notes: ReadNotes
+  readonly #behaviour: FieldBehaviour
   readonly #clocks = new Map<string, ClockEvidence>()
   readonly #firstKeys = new Map<string, Value>()
 
   constructor(source: TextSource, notes: ReadNotes) {
     this.#source = source
     this.#notes = notes
+    this.#behaviour = new FieldBehaviour(source.file, notes)
   }
 
   *apply(events: Iterable<RawEvent>): Generator<RawEvent, void, undefined> {
     for (const event of events) {
-      if (event.others !== undefined && !isNemesis(event.process)) this.#inspect(event, event.others)
+      if (!isNemesis(event.process)) {
+        this.#behaviour.add(event)
+        if (event.others !== undefined) this.#inspect(event, event.others)
+      }
       yield event
     }
   }
@@ -77,11 +90,25 @@ export class OtherFields {
       // The completion's own outcome fields are interpreted with it.
       if (value === null || isOutcomeField(name)) continue
       this.#notes.ignoreField(name)
-      const role = roleOf(name)
-      if (role.mayBeKey) this.#inspectKey(event, name, value)
-      else if (needsTime && role.clock !== null && role.edge !== (event.type === 'invoke' ? 'end' : 'start'))
-        this.#inspectTime(event, name, value, role)
+      if (roleOf(name).mayBeKey) this.#inspectKey(event, name, value)
+      else {
+        this.#behaviour.inspect(event, name, value)
+        if (needsTime) this.#findTimes(event, name, value)
+      }
     }
+  }
+
+  /** Looks for timestamps in a field and in the records nested in it, such as `meta.time`. */
+  #findTimes(event: RawEvent, name: string, value: Value): void {
+    const role = roleOf(name)
+    if (role.clock === null || role.edge === (event.type === 'invoke' ? 'end' : 'start')) return
+    if (!isRecord(value)) {
+      this.#inspectTime(event, name, value, role)
+      return
+    }
+    const nanoseconds = joinSecondsAndNanos(value)
+    if (nanoseconds !== null) this.#inspectTime(event, name, nanoseconds, role)
+    else for (const [inner, nested] of Object.entries(value)) this.#findTimes(event, `${name}.${inner}`, nested)
   }
 
   #inspectKey(event: RawEvent, name: string, value: Value): void {
@@ -98,18 +125,26 @@ export class OtherFields {
     if (this.#notes.usesAlternative(id)) event.key = event.key === undefined ? value : [value, event.key]
   }
 
-  #inspectTime(event: RawEvent, name: string, value: Value, { clock, isNamedLikeTime }: FieldRole): void {
+  #inspectTime(event: RawEvent, name: string, value: Value, { clock, isNamedLikeTime, isSequenceNumber }: FieldRole): void {
     const id = `time ${clock}`
     const moment = momentOf(typeof value === 'string' && /^\d+\.\d+$/.test(value) ? Number(value) : value)
     if (moment === null && !(isNamedLikeTime && typeof value === 'string' && /\d:\d\d/.test(value))) return
     if (!this.#clocks.has(id) && this.#clocks.size < clocksLimit)
-      this.#clocks.set(id, { latest: null, calls: new Map(), advances: isNamedLikeTime, disagreesAt: null })
+      this.#clocks.set(id, {
+        latest: null,
+        calls: new Map(),
+        advances: isNamedLikeTime && !isSequenceNumber,
+        seen: new Set(),
+        disagreesAt: null,
+      })
     const evidence = this.#clocks.get(id)
     if (evidence === undefined) return
     if (moment === null) {
       this.#requireSortedText(event, name, value as string, evidence)
       return
     }
+    if (isSequenceNumber && evidence.seen.has(moment)) this.#notes.dismiss(id)
+    else if (isSequenceNumber && evidence.seen.size < seenLimit) evidence.seen.add(moment)
     if (!evidence.advances) {
       if (event.type === 'invoke') evidence.calls.set(event.process, moment)
       else evidence.advances = moment > (evidence.calls.get(event.process) ?? moment)
@@ -135,4 +170,12 @@ export class OtherFields {
     }
     evidence.latest = text
   }
+}
+
+/** Converts a timestamp such as protobuf's `{seconds, nanos}` or Rust's `SystemTime` to nanoseconds. Returns null for other records. */
+function joinSecondsAndNanos(record: { readonly [name: string]: Value }): bigint | null {
+  const find = (pattern: RegExp): Value | undefined => Object.entries(record).find(([name]) => pattern.test(name))?.[1]
+  const [seconds, nanos] = [find(/^(?:tv_)?sec/i), find(/^(?:tv_)?(?:nano|nsec)/i)]
+  if (!Number.isInteger(seconds) || !Number.isInteger(nanos)) return null
+  return BigInt(seconds as number) * 1_000_000_000n + BigInt(nanos as number)
 }

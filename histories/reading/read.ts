@@ -23,6 +23,7 @@ import { CompletionEvidence, withCalls } from './completions-alone.ts'
 import { type IndexedEvent, sortByTime } from './event-order.ts'
 import { fileChunks } from './file-chunks.ts'
 import { independentEvents, TupleEvidence } from './independent.ts'
+import { detectOrderConflicts } from './order-conflicts.ts'
 import { OtherFields } from './other-fields.ts'
 import type { Mended } from './repairs.ts'
 import { TieBreaker } from './ties.ts'
@@ -203,7 +204,9 @@ function opened(source: TextSource, options: ReadOptions, shared: SharedReadStat
   for (let i = 0; i < titleLines; i++) source.setAside(source.nextLine() ?? '')
   const { ties: tieOption = 'concurrent' } = options
   const parsed = rawEvents(source, format, model, tieOption, notes)
-  const raw = formats[format].timed ? new OtherFields(source, notes).apply(parsed) : parsed
+  const isJepsen = format === 'jepsen-edn' || format === 'jepsen-json' || format === 'porcupine-kv'
+  const ordered = isJepsen ? detectOrderConflicts(parsed, source.file, notes, options.ties !== undefined) : parsed
+  const raw = formats[format].timed ? new OtherFields(source, notes).apply(ordered) : ordered
   const { events, independent, times, areCompletions } = peeked(raw, hasTuples(format) ? options.independent : false, options.timeUnit)
   // Elsewhere a completion does not repeat the argument.
   const areAlone = areCompletions && (format === 'jepsen-edn' || format === 'jepsen-json')

@@ -1,6 +1,7 @@
 /** Judges what a test has recorded, and puts the judgement into words for whoever reads the test's failure. */
 import { type OptionNames, requireOptions } from '../../core/history-options.ts'
 import { plural } from '../../core/text/quantities.ts'
+import { equal } from '../../core/value.ts'
 import { nothingJudged } from '../../properties/decision.ts'
 import type { History, HistoryJudgement, Spec, Value, VerifyOptions } from '../../properties/index.ts'
 import { operationsOf } from '../../properties/operation.ts'
@@ -50,7 +51,7 @@ export function consistency<S extends Value>(
     verdict: judgement.verdict,
     isEmpty: judgement.decision === nothingJudged,
     hasRead: survey.hasRead,
-    vacuity: survey.failedReads,
+    vacuity: survey.failedReads ?? describeFailedUpdates(history, spec as unknown as Spec, options),
     warnings: [...judgement.warnings, ...describePendingCalls(recorded)],
     text: () => {
       const operations = operationsOf(history, spec as unknown as Spec, options.reading)
@@ -62,6 +63,22 @@ export function consistency<S extends Value>(
     },
     save: () => savedText(history, save),
   }
+}
+
+/** Explains that updates were invoked but none had a visible outcome. Returns null if one did, or if there were none. */
+function describeFailedUpdates(
+  history: History,
+  spec: Spec,
+  { reading, initial = reading?.initial ?? spec.initial }: ConsistencyOptions,
+): string | null {
+  const updates = history.filter(({ type, f }) => type === 'invoke' && !spec.observers.has(f))
+  const showsUpdate = ({ type, f, value = null }: History[number]): boolean =>
+    spec.observers.has(f)
+      ? type === 'ok' && value !== null && !equal(value as Value, initial)
+      : type === 'ok' || (type === 'fail' && reading?.fail !== undefined && reading.fail !== 'did-not-happen')
+  if (updates.length === 0 || history.some(showsUpdate)) return null
+  const names = [...new Set(updates.map(({ f }) => f))].join(' or ')
+  return `no update succeeded: ${plural(updates.length, 'call')} of ${names} failed or never completed`
 }
 
 /** @throws TypeError also for a recorder in which no call succeeded: its history would pass every test */

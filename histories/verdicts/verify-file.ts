@@ -109,6 +109,9 @@ export interface FileVerdict {
   readonly operations: readonly Operation[] | null
 }
 
+const allReadsUnknownWarning =
+  'No read was checked, because every read returned nil, which is read as an unknown result. If nil means that there was no value, add --nil value.'
+
 const streamedFrom = 64 * 2 ** 20
 
 /**
@@ -177,12 +180,13 @@ function checkFile(path: string, options: VerifyFileOptions, streams: boolean, n
   const spec = options.spec ?? specOf(open, peeked, file)
   const reading = readingOf(open.reading, options, spec)
   const survey = new HistorySurvey(spec)
-  const counts = { failures: 0, failedOperations: 0, nulls: 0, unknownReads: 0 }
+  const counts = { failures: 0, failedOperations: 0, nulls: 0, reads: 0, unknownReads: 0 }
   const read = watched(peeked, (event) => {
     const { type, f, value, observed } = event
     survey.add(event)
     if (type === 'fail' || value === false) counts.failures++
     if (type === 'fail' && isWithoutEffect(f, event, reading)) counts.failedOperations++
+    if (type === 'ok' && spec.observers.has(f)) counts.reads++
     if (value !== null || type !== (spec.observers.has(f) ? 'ok' : 'invoke')) return
     counts.nulls++
     if (reading.nil === 'unknown' && type === 'ok' && observed !== true) counts.unknownReads++
@@ -212,6 +216,7 @@ function checkFile(path: string, options: VerifyFileOptions, streams: boolean, n
       ],
     ]),
   ]
+  const allReadsUnknown = counts.reads > 0 && counts.unknownReads === counts.reads ? [allReadsUnknownWarning] : []
   // A stream that stops early has not seen the events to which an option may apply.
   const isComplete = !streams || found.judgements.every(({ verdict }) => verdict === 'holds')
   return {
@@ -231,7 +236,7 @@ function checkFile(path: string, options: VerifyFileOptions, streams: boolean, n
     annotations: annotations.length,
     setAside,
     mended,
-    warnings: [...new Set(warnings), ...(isComplete ? [...survey.warnings, ...unusedOptions] : [])],
+    warnings: [...new Set(warnings), ...(isComplete ? [...survey.warnings, ...allReadsUnknown, ...unusedOptions] : [])],
     ...found,
   }
 }
