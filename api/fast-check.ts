@@ -1,7 +1,7 @@
 /**
- * `counterpoint/fast-check`: arbitraries. `walks(model)` generates random paths of a model, which shrink to shorter ones:
- * test cases for an implementation that is to do what the model does. `linearizable(spec, ...)` is the property of an
- * implementation that concurrent clients cannot tell it from its specification, however their steps interleave.
+ * `counterpoint/fast-check`: arbitraries and properties for fast-check. `walks(model)` generates random paths of a model as test cases for
+ * an implementation. `linearizable(spec, ...)` tests an implementation against its specification under many interleavings of concurrent
+ * clients.
  *
  * @example
  * fc.assert(fc.property(walks(lock), (steps) => run(new RealLock(), steps)))
@@ -45,17 +45,17 @@ export {
   type Scheduled,
 } from '../histories/concurrent/concurrent-run.ts'
 
-/** A step of a walk, with the state that it leads to: slot name to value. */
+/** A step of a walk. `after` maps each slot name to its value in the resulting state. */
 export interface WalkStep extends TraceStep {
   readonly after: Readonly<Record<string, unknown>>
 }
 
 export interface WalkOptions extends ProgramOptions {
-  /** Steps at most; 30 by default. */
+  /** The maximum number of steps; 30 by default. */
   readonly maxLength?: number
 }
 
-/** Random paths from an initial state, within the boundary, ending early where no action is enabled. */
+/** Generates random paths that start in an initial state and stay within the boundary. A path ends early if no action is enabled. */
 export function walks(model: Model, options: WalkOptions = {}): fc.Arbitrary<readonly WalkStep[]> {
   requireOptions('walks', options, { maxLength: true, constants: true, bugs: true, properties: true, fairness: true })
   const { maxLength = 30, ...instance } = options
@@ -65,38 +65,38 @@ export function walks(model: Model, options: WalkOptions = {}): fc.Arbitrary<rea
   )
 }
 
-/** The operations that clients may call, each with its inputs; those that come first are the simplest, and failures shrink to them. */
+/** Maps each operation that clients may call to an arbitrary for its input. List the simplest operations first. */
 export type Commands = Readonly<Record<string, fc.Arbitrary<Value>>>
 
 export interface ProgramShape {
-  /** Clients at most; 3 by default. */
+  /** The maximum number of clients; 3 by default. */
   readonly clients?: number
-  /** Operations of one client at most; 3 by default. */
+  /** The maximum number of operations per client; 3 by default. */
   readonly operations?: number
-  /** The objects that the operations are about, in histories of several independent ones. */
+  /** The keys that operations choose from, if the system holds several independent objects. */
   readonly keys?: readonly Value[]
 }
 
 const shapeNames: OptionNames<ProgramShape> = { clients: true, operations: true, keys: true }
 
-/** Programs of concurrent clients. They shrink to fewer operations, then to fewer concurrent ones, then to simpler ones. */
+/** Generates programs of concurrent clients. They shrink to fewer operations, then to less concurrency, then to simpler keys and inputs. */
 export function programs(commands: Commands, shape: ProgramShape = {}): fc.Arbitrary<ConcurrentProgram> {
   requireOptions('programs', shape, shapeNames)
   return new ProgramArbitrary(commands, shape)
 }
 
-/** What a system has for each of the commands: a function, or a method. */
+/** The system under test: an object with one function or method per command. */
 export type SystemOf<C extends Commands> = {
   readonly [F in keyof C]: (input: C[F] extends fc.Arbitrary<infer I> ? I : never, key: never) => unknown
 }
 
 export interface ConcurrentOptions<C extends Commands> extends ProgramShape, ConsistencyOptions, RunOptions {
   readonly commands: C
-  /** Makes a new system, once for every interleaving. What it waits for must come from dependencies wrapped by `schedule`. */
+  /** Creates a fresh system for each interleaving. Every asynchronous dependency must be wrapped by `schedule`. */
   readonly system: (schedule: ClientSchedule) => SystemOf<C> | Promise<SystemOf<C>>
-  /** Interleavings of each program that are tried at most, those with few delays first; by default up to 100, of 300 steps in all. */
+  /** The maximum number of interleavings per program, tried in order of increasing delays. By default up to 100, or 300 steps in total. */
   readonly interleavings?: number
-  /** Operations may wait forever, as takers of an empty queue do; otherwise one that does is a failure. */
+  /** Allows operations to block forever, such as a take from an empty queue. By default that fails the test. */
   readonly mayBlock?: boolean
 }
 
@@ -110,31 +110,40 @@ const concurrentNames: OptionNames<ConcurrentOptions<Commands>> = {
   errors: true,
 }
 
-/** What a property has tried so far. */
+/** The number of programs and interleavings that a property has run so far. */
 export interface Tried {
   readonly programs: number
-  /** Of how many of these all interleavings were tried. */
+  /** The number of programs whose interleavings were explored exhaustively. */
   readonly whole: number
   readonly interleavings: number
 }
 
-/** A property that says what it has tried: what passes was right in these interleavings, and no others. */
+/** A fast-check property that reports its coverage. A pass applies only to the interleavings that were tried. */
 export type ConcurrentProperty = fc.IAsyncPropertyWithHooks<[ConcurrentProgram]> & { readonly tried: Tried }
 
-/** The work that is done for a program by default, so that a test takes about as long whatever its system does. */
+/** The default budget per program. The step limit keeps the test's duration roughly independent of the system. */
 const [interleavingsMax, stepsMax] = [100, 300]
-/** Some programs may wait forever, but not this many in a row from the first. */
+/** The property fails if no operation completes, or no read succeeds, in this many programs from the start. */
 const silentMax = 20
 
 /**
- * The property that every history of concurrent clients is linearizable. Each program runs in many interleavings; a failure
- * shrinks to a smallest program, and shows the interleaving with the fewest delays that breaks it.
+ * Creates the property that every history of concurrent clients is linearizable. Each program runs in many interleavings. A failure shrinks
+ * to a minimal program, and shows the failing interleaving with the fewest delays.
+ *
+ * @example
+ * const commands = { write: fc.nat(), read: fc.constant(null) }
+ * await fc.assert(linearizable(register, { commands, system: (schedule) => new Register(schedule(new MemoryStore())) }))
  */
 export function linearizable<S extends Value, C extends Commands>(spec: Spec<S>, options: ConcurrentOptions<C>): ConcurrentProperty {
   return consistent('linearizable', spec, options)
 }
 
-/** The same for another level of consistency. */
+/**
+ * Like `linearizable`, for any consistency level.
+ *
+ * @example
+ * await fc.assert(consistent('sequential', register, { commands, system }))
+ */
 export function consistent<S extends Value, C extends Commands>(
   level: ConsistencyLevel,
   spec: Spec<S>,
@@ -196,7 +205,10 @@ interface ReadTally {
 
 type Attempt = Awaited<ReturnType<typeof attemptProgram>>
 
-/** What is wrong with a run, in words. */
+/**
+ * Describes why a run fails the test, or returns null if it passes.
+ * @param passed the precedence keys of the histories that have passed already; this function adds to it
+ */
 function problemIn<S extends Value>(
   { history, failures }: Attempt,
   level: ConsistencyLevel,
@@ -212,19 +224,22 @@ function problemIn<S extends Value>(
       `✗ ${stuck.f} by process ${stuck.process} never ends: it waits for another operation that never comes, or for something not wrapped by schedule, ` +
       'such as a timer\n  if operations may wait forever, set mayBlock: true\n'
     )
-  // Most interleavings of a program look the same to its clients.
+  // Most interleavings of a program produce equivalent histories, so each is checked only once.
   const seen = spec.timed || level !== 'linearizable' ? null : precedenceIn(history)
   if (seen !== null && holding.has(seen)) return null
   const { verdict, isEmpty, hasRead, vacuity, text, save } = consistency(history, level, spec, optionsIn(options, consistencyOptionNames))
   reads.hasSucceeded ||= hasRead
   reads.failure ??= vacuity
-  // Programs may be so small that nothing completes.
+  // A program may be so small that no operation completes, which is not a failure.
   if (verdict !== 'holds' && !isEmpty) return `${text()}${save()}`
   if (seen !== null) holding.add(seen)
   return null
 }
 
-/** The operations, and which of them ended before which others began: neither calls nor returns that follow each other have an order. */
+/**
+ * Returns a key that identifies the operations and their real-time order. Adjacent calls, and adjacent returns, are sorted because their
+ * order does not matter.
+ */
 function precedenceIn(history: History): string {
   const runs: string[][] = []
   let isCall = false
@@ -242,9 +257,9 @@ function interleavingText({ steps }: ProgramRun, { clients }: ConcurrentProgram,
   return `${isDeterministic ? '' : `${warning}\n`}the interleaving, ${steps.length} step${steps.length === 1 ? '' : 's'}:\n\n${stepsText(steps, clients.length)}`
 }
 
-/** A scheduler of fast-check that releases what it is told to, instead of what is random: so that interleavings are tried in order. */
+/** Wraps a fast-check scheduler so that `choose` picks each task, which lets interleavings be enumerated instead of sampled. */
 function steered(choose: Choose): RunSteps {
-  // The scheduler looks into the list at each step for what comes next; tasks count from 1.
+  // The scheduler reads this array at each step, so it can be filled lazily. Task IDs start at 1.
   const order: number[] = []
   const scheduler = fc.schedulerFor<Actor>(order)
   const waiting: { readonly task: number; readonly actor: Actor }[] = []
@@ -257,7 +272,7 @@ function steered(choose: Choose): RunSteps {
     },
     count: () => scheduler.count(),
     waitOne: () => {
-      // Whoever has gone on last goes on; then the next clients, and at the end what goes on in the background.
+      // Round-robin order: the client that ran last, then the following clients, then background tasks.
       const turns = sortBy(
         sortBy(waiting, ({ actor }) => actor.client),
         ({ actor }) => (actor.isDone ? 2 : 0) + (actor.client < last ? 1 : 0),
@@ -271,7 +286,7 @@ function steered(choose: Choose): RunSteps {
   }
 }
 
-/** An operation of a program, with what fast-check knows of its input. */
+/** A generated operation with its shrinking context. `key` indexes the keys, and `rank` the commands. */
 interface Draft {
   readonly f: string
   readonly input: fc.Value<Value>

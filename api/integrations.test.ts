@@ -34,25 +34,25 @@ const lock = (careless: boolean): Model =>
   })
 
 describe('the vitest matchers', () => {
-  it('tell models that hold from models that break', () => {
+  it('distinguish models that hold from models that are violated', () => {
     expect(lock(false)).toHold()
     expect(lock(true)).toBreak('mutualExclusion')
     expect(lock(true)).not.toHold()
     expect(lock(false)).not.toBreak('mutualExclusion')
   })
 
-  it('fail with the picture of the counterexample', () => {
+  it('include the counterexample in the failure message', () => {
     expect(() => expect(lock(true)).toHold()).toThrow(/mutualExclusion: violated \(both clients are inside\)[\s\S]*node 1: acquire/)
   })
 
-  it('do not take a search that a limit has ended for a proof', () => {
+  it('fail with and without .not when a limit stops the search', () => {
     expect(toHold(lock(false), { maxStates: 1 })).toMatchObject({ pass: false })
     expect(toHold(lock(false), { maxStates: 1 }).message()).toContain('limit on states')
     expect(() => expect(lock(true)).not.toHold({ maxStates: 1 })).toThrow('inconclusive')
     expect(() => expect(lock(true)).not.toBreak('mutualExclusion', { maxStates: 1 })).toThrow('inconclusive')
   })
 
-  it('refuse what is no model', () => {
+  it('reject a value that is not a model', () => {
     expect(() => expect({}).toHold()).toThrow('expected a model')
   })
 })

@@ -1,4 +1,4 @@
-/** Whoever writes JavaScript has no compiler to notice a misspelt option, which would mean nothing, and the verdict would be trusted. */
+/** Every public function must reject unknown options: in JavaScript, a misspelled one would otherwise change the verdict silently. */
 import { describe, expect, it } from 'vitest'
 import { parseAst } from 'vitest/node'
 import * as checker from '../checker/index.ts'
@@ -22,22 +22,22 @@ const taking = Object.entries({ ...checker, ...properties, ...traces, ...fastChe
   return at < 0 ? [] : [[name, exported as Called, at] as const]
 })
 
-describe('an option that does not exist', () => {
-  it.each(taking)('is refused by %s', async (_, exported, at) => {
+describe('an unknown option', () => {
+  it.each(taking)('is rejected by %s', async (_, exported, at) => {
     const given = [...Array.from({ length: at }, () => ({})), { nonsense: true }]
     const call = async (): Promise<unknown> => {
       const result = isClass(exported) ? Reflect.construct(exported, given) : Reflect.apply(exported, {}, given)
-      // Of a generator, nothing runs before it is asked.
+      // A generator runs only when it is advanced.
       return (result as Partial<Iterator<unknown>> | undefined)?.next?.() ?? result
     }
     await expect(call).rejects.toThrow('unknown option "nonsense"')
   })
 
-  it('is looked for wherever there are options', () => {
+  it('is tested on the main entry points', () => {
     expect(taking.map(([name]) => name)).toEqual(expect.arrayContaining(['check', 'verify', 'defineSpec', 'LinearizabilityStream', 'fuzz']))
   })
 
-  it('is refused by matchers, with the nearest one', () => {
+  it('is rejected by matchers, with a spelling suggestion', () => {
     const given = (options: object) => options as never
     const history: readonly properties.HistoryEvent<properties.Value>[] = []
     for (const [name, call] of Object.entries({

@@ -12,7 +12,7 @@ export { traceTlc } from '../traces/document/tlc.ts'
 export { type Drawable, selfContained, storedDrawable } from '../traces/drawing/drawable.ts'
 export { type ShowOptions, showReplay, showTrace } from '../traces/drawing/show.ts'
 
-// Histories: to record, read, check and show them
+// Histories: recording, reading, checking and display
 
 export { type JudgementOptions, type OperationsOptions, showJudgement, showOperations } from '../histories/drawing/show-history.ts'
 export { type IsolationTextOptions, isolationReason, showAnomalies, showIsolation } from '../histories/drawing/show-isolation.ts'
@@ -113,7 +113,7 @@ export { checkReport, type ReportDocument, reportHtml, type TraceReportOptions, 
 
 export { writeFileAtomically } from '../io/whole-file.ts'
 
-// Old names.
+// Deprecated aliases
 
 export {
   /** @deprecated use `writeFileAtomically` */

@@ -28,8 +28,8 @@ function failure(assert: () => unknown): string {
   throw new Error('the assertion passed')
 }
 
-describe('the matchers of histories', () => {
-  it('tell what is linearizable from what is not', () => {
+describe('the history matchers', () => {
+  it('distinguish linearizable from non-linearizable histories', () => {
     expect(readAfterWrite(1)).toBeLinearizable(register)
     expect(readAfterWrite(1)).toSatisfy('linearizable', register)
     expect(readAfterWrite(1)).toBeSequentiallyConsistent(register)
@@ -37,7 +37,7 @@ describe('the matchers of histories', () => {
     expect(readAfterWrite(null)).not.toSatisfy('linearizable', register)
   })
 
-  it('refuse a recorder that has recorded nothing, and say neither yes nor no to an empty history', () => {
+  it('reject an empty recorder, and fail with and without .not on an empty history', () => {
     for (const check of [() => expect([]).toBeLinearizable(register), () => expect([]).not.toBeLinearizable(register)])
       expect(failure(check)).toContain('nothing was checked')
     expect(failure(() => expect([]).toBeSerializable())).toContain('nothing was checked')
@@ -47,7 +47,7 @@ describe('the matchers of histories', () => {
     expect(failure(() => expect(transactionRecorder()).toBeSerializable())).toBe(message)
   })
 
-  it('refuse a recorder in which no call succeeded', async () => {
+  it('reject a recorder in which no call succeeded', async () => {
     const calls = recorder()
     const unreachable = new Error('connection refused')
     await expect(calls.client().call('write', 1, () => Promise.reject(unreachable))).rejects.toBe(unreachable)
@@ -79,7 +79,7 @@ describe('the matchers of histories', () => {
     expect(readFileSync(path, 'utf8')).toBe(text)
   })
 
-  it('refuse options that do not exist, with the nearest name', () => {
+  it('reject unknown options, with a spelling suggestion', () => {
     const events = readAfterWrite(1)
     const options = (given: object) => given as Record<never, never>
     expect(failure(() => expect(events).toBeLinearizable(register, options({ initail: 0 })))).toBe(
@@ -97,8 +97,8 @@ describe('the matchers of histories', () => {
     )
   })
 
-  it('judge by the level that they name', () => {
-    // The read is of another process, which may be behind.
+  it('check the level that they are named after', () => {
+    // The read belongs to another process, which may lag behind.
     expect(readAfterWrite(null)).toBeSequentiallyConsistent(register)
     expect(readAfterWrite(null)).toSatisfy('sequential', register)
     expect(readAfterWrite(7)).not.toBeSequentiallyConsistent(register)
@@ -107,14 +107,14 @@ describe('the matchers of histories', () => {
     expect(() => expect(readAfterWrite(1)).toSatisfy('sequentail', register)).toThrow(HistoryError)
   })
 
-  it('take a level that says nothing of such operations for neither answer', () => {
+  it('fail with and without .not if the level does not apply to the specification', () => {
     const events = readAfterWrite(1).map((event) => ({ ...event, f: event.f === 'write' ? 'enqueue' : 'dequeue' }))
     expect(events).toBeLinearizable(queue)
     failure(() => expect(events).toSatisfy('causal', queue))
     failure(() => expect(events).not.toSatisfy('causal', queue))
   })
 
-  it('take a recorder for what it has recorded', async () => {
+  it('accept a recorder in place of its history', async () => {
     const record = recorder()
     const client = record.client()
     await client.call('write', 1, () => null)
@@ -132,20 +132,20 @@ describe('the matchers of histories', () => {
     expect(failure(() => expect(readAfterWrite(null)).toSatisfy('linearizable', register))).toContain('read → null')
   })
 
-  it('fail with an order that explains what was not to be explained', () => {
+  it('show a linearization when .not fails', () => {
     const message = failure(() => expect(readAfterWrite(1)).not.toBeLinearizable(register))
     expect(message).toMatch(/^expected a history that does not satisfy linearizable, but this one does\n/)
     expect(message).toMatch(/write 1.*read → 1/)
   })
 
-  it('pass on what the history leaves open', () => {
+  it('forward the reading and initial options', () => {
     expect(readAfterWrite(null)).toBeLinearizable(register, { reading: { nil: 'unknown' } })
     expect(readAfterWrite(7)).toBeLinearizable(register, { reading: { neverWritten: 'ignored' } })
     expect(readAfterWrite(1).slice(2)).toBeLinearizable(register, { initial: 1 })
     expect(readAfterWrite(1).slice(2)).toBeLinearizable(register, { reading: { initial: 1 } })
   })
 
-  it('write the history where they fail, and only there', () => {
+  it('save the history only when they fail', () => {
     const path = (name: string): string => join(folder, name)
     expect(readAfterWrite(1)).toBeLinearizable(register, { save: path('passes.edn') })
     expect(readAfterWrite(null)).not.toBeLinearizable(register, { save: path('passes.edn') })
@@ -157,7 +157,7 @@ describe('the matchers of histories', () => {
     expect(existsSync(path('fails.json'))).toBe(true)
   })
 
-  it('do not take an unknown verdict for either answer, and name the limit', () => {
+  it('fail with and without .not on an unknown verdict, and name the limit', () => {
     const hard = crowdedQueue(9)
     const limits = { seconds: 0 }
     for (const assert of [
@@ -167,7 +167,7 @@ describe('the matchers of histories', () => {
       expect(failure(assert)).toMatch(/stopped by the time limit[\s\S]*hint: raise limits\.seconds/)
   })
 
-  it('refuse what is no history, and operations that the specification does not have', () => {
+  it('reject non-histories, invalid specifications and unknown operations', () => {
     expect(() => expect({}).toBeLinearizable(register)).toThrow('expected a history')
     expect(() => expect([1]).not.toBeLinearizable(register)).toThrow('expected a history')
     expect(() => expect(readAfterWrite(1)).not.toBeLinearizable(queue)).toThrow('queue: unknown operation "write"')
@@ -177,7 +177,7 @@ describe('the matchers of histories', () => {
     }
   })
 
-  it("leave vitest's own toSatisfy as it was", () => {
+  it("preserve vitest's own toSatisfy with a predicate", () => {
     expect(3).toSatisfy((value: number) => value > 2)
     expect(3).not.toSatisfy((value: number) => value > 3)
     expect([3]).toEqual([expect.toSatisfy((value: number) => value > 2)])
@@ -185,7 +185,7 @@ describe('the matchers of histories', () => {
     expect(failure(() => expect(3).not.toSatisfy((value: number) => value > 2))).toContain('not to satisfy')
   })
 
-  it('have types', () => {
+  it('reject wrong arguments at compile time', () => {
     const untested = (): void => {
       // @ts-expect-error: a specification is needed
       expect([]).toBeLinearizable()
@@ -200,7 +200,7 @@ describe('the matchers of histories', () => {
   })
 })
 
-/** Everything at once, and a result that no order explains. */
+/** Concurrent enqueues, then concurrent dequeues, one of which returns a value that was never enqueued. */
 function crowdedQueue(clients: number): History {
   const each = Array.from({ length: clients }, (_, process) => process)
   return [

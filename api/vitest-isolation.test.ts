@@ -8,7 +8,7 @@ import './vitest.ts'
 const folder = mkdtempSync(join(tmpdir(), 'isolation-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-/** Two clients that each see the other's key unwritten and write their own. */
+/** Two transactions that each read the other's key as unwritten and write their own. */
 function writeSkew(): ReturnType<typeof transactionRecorder> {
   const record = transactionRecorder()
   const [one, other] = [record.begin('one'), record.begin('other')]
@@ -30,8 +30,8 @@ function failure(assert: () => unknown): string {
   throw new Error('the assertion passed')
 }
 
-describe('the matchers of transactions', () => {
-  it('pass at the levels that a recorded history is at, also negated', () => {
+describe('the transaction matchers', () => {
+  it('pass at the levels that a history satisfies, and with .not at the others', () => {
     expect(writeSkew()).toBeSnapshotIsolated()
     expect(writeSkew().history).toSatisfyIsolation('strong-session-read-atomic')
     expect(writeSkew()).not.toBeSerializable()
@@ -49,7 +49,7 @@ describe('the matchers of transactions', () => {
     expect(failure(() => expect(writeSkew()).not.toBeSnapshotIsolated())).toContain('but this one does')
   })
 
-  it('take nothing but histories', () => {
+  it('reject a value that is not a history', () => {
     expect(failure(() => expect(1).toBeSerializable())).toContain('expected a history')
   })
 })

@@ -9,7 +9,7 @@ import './vitest.ts'
 const folder = mkdtempSync(join(tmpdir(), 'workloads-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-/** One client, which reads the accounts, transfers 5 from `a` to `b`, and reads them again, as what they are then. */
+/** One client reads the accounts, transfers 5 from `a` to `b`, and then reads the balances `after`. */
 function banking(after: Value): HistoryEvent<Value>[] {
   const events: readonly [HistoryEvent['type'], string, Value][] = [
     ['invoke', 'read', null],
@@ -32,7 +32,7 @@ function failure(assert: () => unknown): string {
 }
 
 describe('toKeepInvariant', () => {
-  it('passes where the invariant of the workload is kept, also negated', () => {
+  it('passes if the invariant holds, and with .not if it is violated', () => {
     expect(banking({ a: 45, b: 55 })).toKeepInvariant('bank')
     expect(banking({ a: 45, b: 50 })).not.toKeepInvariant('bank')
     expect(() => expect([]).toKeepInvariant('counter')).toThrow('no operation completed')
@@ -40,7 +40,7 @@ describe('toKeepInvariant', () => {
     expect(() => expect(banking({ a: 45, b: 55 }).slice(2, 4)).toKeepInvariant('bank')).toThrow('no read of the accounts completed')
   })
 
-  it('takes the options of the workload, and no others', () => {
+  it('accepts only the options of the workload', () => {
     expect(banking({ a: -5, b: 105 })).not.toKeepInvariant('bank')
     expect(banking({ a: -5, b: 105 })).toKeepInvariant('bank', { negativeBalances: true })
     expect(banking({ a: 45, b: 55 })).not.toKeepInvariant('bank', { total: 101 })
@@ -50,7 +50,7 @@ describe('toKeepInvariant', () => {
     expect(failure(() => expect([]).toKeepInvariant('banc'))).toContain('unknown workload "banc"; did you mean "bank"?')
   })
 
-  it('fails with what was found and the events that show it, and saves the history', () => {
+  it('fails with the finding and its events, and saves the history', () => {
     const save = join(folder, 'bank.edn')
     const message = failure(() => expect(banking({ a: 45, b: 50 })).toKeepInvariant('bank', { save }))
     expect(message).toContain('✗ the bank invariant is violated')
@@ -63,14 +63,14 @@ describe('toKeepInvariant', () => {
     )
   })
 
-  it('shows events by their indexes, also of a part of a history', () => {
+  it('identifies events by index when the history is a slice', () => {
     const part = banking({ a: 45, b: 50 }).map((event) => ({ ...event, index: event.index + 1 }))
     const message = failure(() => expect(part).toKeepInvariant('bank'))
     expect(message).toContain('event 6  process 0 ok read {a: 45, b: 50}')
     expect(message).toContain('event 2  process 0 ok read {a: 50, b: 50}')
   })
 
-  it('fails both ways where nobody can tell', async () => {
+  it('fails with and without .not if the verdict is unknown', async () => {
     const record = recorder()
     await record.client().call('add', 1, () => null)
     expect(failure(() => expect(record).toKeepInvariant('set'))).toContain('? unknown whether the set invariant holds')
@@ -79,7 +79,7 @@ describe('toKeepInvariant', () => {
     expect(record).toKeepInvariant('set')
   })
 
-  it('takes nothing but histories', () => {
+  it('rejects a value that is not a history', () => {
     expect(failure(() => expect(1).toKeepInvariant('bank'))).toContain('expected a history')
   })
 })

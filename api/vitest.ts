@@ -24,32 +24,87 @@ export type { ConsistencyLevel, ConsistencyOptions } from '../histories/verdicts
 export type { InvariantOptions } from '../histories/verdicts/invariant.ts'
 export type { IsolationMatcherOptions } from '../histories/verdicts/isolation.ts'
 
-// Without type parameters, since vitest 4 and 5 have different ones, all of them with defaults.
+// Type parameters are omitted: they differ between vitest 4 and 5, and all have defaults.
 declare module 'vitest' {
   interface Matchers {
-    /** Every property of the model holds; a search that a limit has ended is not enough. */
+    /**
+     * Asserts that every property of the model holds. Fails if a limit stops the search.
+     *
+     * @example
+     * expect(raft).toHold({ constants: { servers: 2 } })
+     */
     toHold(options?: CheckOptions): void
-    /** The property is violated. */
+    /**
+     * Asserts that the model violates the named property.
+     *
+     * @example
+     * expect(raft).toBreak('electionSafety', { bugs: ['vote-not-persisted'] })
+     */
     toBreak(property: string, options?: CheckOptions): void
-    /** Of the events that a real run has logged: a path of the model explains them; a search that a limit has ended is not enough. */
+    /**
+     * Asserts that a path of the model matches the events logged by a real run. Fails if a limit stops the search.
+     *
+     * @example
+     * expect(log).toBeExplainedBy(raft, { hidden: ['drop'] })
+     */
     toBeExplainedBy(model: Model, options?: ValidateOptions): void
-    /** Of a history or its recorder: each operation seems to happen at one moment between its call and its return. */
+    /**
+     * Asserts that each operation of a history or recorder appears to take effect at one moment between its call and its return.
+     *
+     * @example
+     * expect(record).toBeLinearizable(register, { save: 'history.edn' })
+     */
     toBeLinearizable<S extends Value>(spec: Spec<S>, options?: ConsistencyOptions): void
-    /** Of a history or its recorder: one order of all operations, which keeps the order of each process, explains it. */
+    /**
+     * Asserts that one total order, consistent with the order of each process, explains a history or recorder.
+     *
+     * @example
+     * expect(record).toBeSequentiallyConsistent(register)
+     */
     toBeSequentiallyConsistent<S extends Value>(spec: Spec<S>, options?: ConsistencyOptions): void
-    /** Of a history of transactions or its recorder: some serial order of the transactions explains it. */
+    /**
+     * Asserts that some serial order explains the transactions of a history or recorder.
+     *
+     * @example
+     * expect(transactions).toBeSerializable()
+     */
     toBeSerializable(options?: IsolationMatcherOptions): void
-    /** Of a history of transactions or its recorder: some serial order explains it, in which what ended earlier comes earlier. */
+    /**
+     * Asserts that some serial order that respects real time explains the transactions of a history or recorder.
+     *
+     * @example
+     * expect(transactions).toBeStrictSerializable()
+     */
     toBeStrictSerializable(options?: IsolationMatcherOptions): void
-    /** Of a history of transactions or its recorder: each read a snapshot, and of two at the same time that write a key one aborted. */
+    /**
+     * Asserts that each transaction read from a snapshot, and that no two concurrent writers of a key both committed.
+     *
+     * @example
+     * expect(transactions).toBeSnapshotIsolated()
+     */
     toBeSnapshotIsolated(options?: IsolationMatcherOptions): void
-    /** Of a history of transactions or its recorder: it is at this isolation level. */
+    /**
+     * Asserts that the transactions of a history or recorder satisfy an isolation level.
+     *
+     * @example
+     * expect(transactions).toSatisfyIsolation('read-committed')
+     */
     toSatisfyIsolation(level: IsolationLevel, options?: IsolationMatcherOptions): void
-    /** Of a history or its recorder: its reads keep the invariant of this workload of Jepsen's, such as the total of a bank. */
+    /**
+     * Asserts that a history or recorder satisfies the invariant of a Jepsen workload, such as the constant total of a bank.
+     *
+     * @example
+     * expect(record).toKeepInvariant('bank', { total: 100 })
+     */
     toKeepInvariant<Name extends WorkloadName>(workload: Name, options?: InvariantOptions<Name>): void
   }
   interface Assertion {
-    /** Of a history or its recorder, with a level and a specification: it is consistent at this level. With a function: vitest's own. */
+    /**
+     * Asserts that a history or recorder satisfies a consistency level. With a predicate, it behaves as vitest's own matcher.
+     *
+     * @example
+     * expect(record).toSatisfy('causal', register)
+     */
     toSatisfy: AsymmetricMatchersContaining['toSatisfy'] & ToSatisfyLevel
   }
 }
@@ -81,7 +136,7 @@ function printWarnings(subject: string, warnings: readonly string[]): void {
   for (const warning of warnings) console.warn(`${subject}: warning: ${warning}`)
 }
 
-/** An inconclusive check fails with `.not`, too. */
+/** Returns the `pass` value of a matcher, chosen so that an inconclusive check fails both with and without `.not`. */
 function passes(matcher: unknown, verdict: Verdict, wanted: Verdict): boolean {
   return verdict === wanted || (verdict === 'inconclusive' && (matcher as Partial<MatcherState> | undefined)?.isNot === true)
 }
@@ -90,7 +145,7 @@ function passes(matcher: unknown, verdict: Verdict, wanted: Verdict): boolean {
 export function toBeExplainedBy(this: MatcherState, log: unknown, model: Model, options: ValidateOptions = {}): Matched {
   if (!Array.isArray(log)) throw new TypeError('expected a list of events, such as { action, args, state }')
   const validation = validate(requireModel(model), log as readonly LogEvent[], options)
-  // Vitest leaves it undefined where there is no `.not`; an inconclusive search fails both ways.
+  // An inconclusive search fails both ways. Without `.not`, `isNot` is undefined.
   const pass = validation.verdict === 'explained' || (validation.verdict === 'inconclusive' && this.isNot === true)
   return { pass, message: () => showValidation(validation, options.where === undefined ? {} : { where: options.where }) }
 }
@@ -105,7 +160,9 @@ export function toBeSequentiallyConsistent(this: MatcherState, recorded: unknown
   return outcome(this, 'sequential', consistency(recorded, 'sequential', spec, options))
 }
 
-/** `expect(history).toSatisfy(level, spec, options)`; and `expect(value).toSatisfy(predicate, message)`, which vitest has had before. */
+/**
+ * `expect(history).toSatisfy(level, spec, options)`, or vitest's own `expect(value).toSatisfy(predicate, message)`, which this overrides.
+ */
 export function toSatisfy(
   this: MatcherState,
   received: unknown,
@@ -166,9 +223,9 @@ expect.extend({
   toKeepInvariant,
 })
 
-/** A verdict that is unknown, does not apply, or holds only because every read failed, fails both the matcher and its `.not`. */
+/** Builds the matcher's result. An unknown, inapplicable or vacuous verdict fails both with and without `.not`. */
 function outcome({ isNot }: MatcherState, level: string, { verdict, text, save, warnings, vacuity }: JudgedRecording): Matched {
-  // Vitest leaves it undefined if there is no `.not`.
+  // Without `.not`, `isNot` is undefined.
   const negated = isNot === true
   const isVacuous = verdict === 'holds' && vacuity !== null
   const pass = isVacuous ? negated : verdict === 'holds' || (verdict !== 'violated' && negated)

@@ -199,7 +199,7 @@ describe('a run of a map', () => {
     tally.requireBothVerdicts()
   })
 
-  it('is strictly serializable as transactions of one step exactly if it is linearizable', () => {
+  it('is strictly serializable as single-step transactions if and only if it is linearizable', () => {
     const tally = new Tally()
     const withoutDeletes = runs.filter((run: Run) => run.every(({ f }) => f !== 'delete'))
     const dialects = fc.record({ timeout: choice<Fields>(eventDialects.timeout), time: choice(eventDialects.time), extra: irrelevant })

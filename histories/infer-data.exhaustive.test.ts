@@ -1,4 +1,4 @@
-/** Published histories of transactions: the anomalies that are no cycles are those that Elle finds, and valid histories have none. */
+/** On published histories, the non-cycle anomalies must match Elle's, and valid histories must have none. */
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { infer } from '../properties/isolation/inference/infer.ts'
@@ -6,7 +6,7 @@ import type { InferOptions } from '../properties/isolation/inference/inference.t
 import { readTransactionsFile } from './reading/read-transactions.ts'
 import { published, publishedFolder } from './testing/published.ts'
 
-/** What Elle's names are of here; it takes two different reads of a key for an internal inconsistency. */
+/** The anomalies that both Elle and Counterpoint report under the same name. */
 const elleNames = [
   'G1a',
   'G1b',
@@ -33,13 +33,13 @@ describe.skipIf(published.length === 0)('inference from published histories', ()
     expect([ofElle.length > 30, valid.length > 20]).toEqual([true, true])
   })
 
-  // As Elle, which says nothing about reads of what nothing wrote.
-  it.each(ofElle.map((entry) => [entry.file, entry.anomalies ?? []] as const))('finds in %s what Elle does', (file, anomalies) => {
+  // Elle does not report reads of values that were never written, so they are ignored here.
+  it.each(ofElle.map((entry) => [entry.file, entry.anomalies ?? []] as const))('finds the same anomalies as Elle in %s', (file, anomalies) => {
     const names = found(file, { neverWritten: 'ignored' })
     expect(names.filter((name) => elleNames.includes(name)).sort()).toEqual(anomalies.filter((name) => elleNames.includes(name)).sort())
   })
 
-  it('finds nothing in valid ones', () => {
+  it('finds no anomaly in valid histories', () => {
     for (const { file } of valid) expect([file, found(file)]).toEqual([file, []])
   })
 

@@ -1,4 +1,4 @@
-/** The published histories of transactions whose verdicts are known; they are not part of this package. */
+/** Checks published transaction histories with known verdicts. The files are not part of this package. */
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { type IsolationLevel, judgeIsolation } from '../properties/index.ts'
@@ -8,7 +8,7 @@ import { published, publishedFolder } from './testing/published.ts'
 const lists = published.filter(({ model }) => model === 'list-append')
 const registers = published.filter(({ levels }) => levels !== undefined)
 
-/** The levels of Biswas and Enea have session order. */
+/** The levels of Biswas and Enea include session order. */
 const names: Readonly<Record<string, IsolationLevel>> = {
   rc: 'strong-session-monotonic-atomic-view',
   ra: 'strong-session-read-atomic',
@@ -24,7 +24,7 @@ describe.skipIf(published.length === 0)('published histories of transactions (sk
     const judgement = judgeIsolation(table, { levels: ['strict-serializable'], anomalies: true })
     expect(judgement.levels[0]?.verdict).toBe(expected === 'valid' ? 'holds' : 'violated')
     const found = new Set<string>(judgement.anomalies.map(({ name }) => name))
-    // Elle says -item of cycles that are all of items here, and reports that it found no cycle or took too long.
+    // Elle adds -item to cycle names, and lists empty graphs and timeouts among its anomalies.
     const known = (anomalies ?? [])
       .map((name) => name.replace(/^(G-single|G-nonadjacent)-item/, '$1'))
       .filter((name) => !/graph|timeout/.test(name))
@@ -37,7 +37,7 @@ describe.skipIf(published.length === 0)('published histories of transactions (sk
     const judgement = judgeIsolation(table, { levels: asked })
     for (const [name, expected] of Object.entries(levels)) {
       const found = judgement.levels.find(({ level }) => level === names[name])?.verdict
-      // Of some nobody knows for sure; they are decided all the same.
+      // Some files have no verified verdict, but must still be decided.
       if (expected === 'valid-unverified') expect(['holds', 'violated']).toContain(found)
       else expect({ name, found }).toEqual({ name, found: expected === 'valid' ? 'holds' : 'violated' })
     }

@@ -1,4 +1,4 @@
-/** Ways in which a history could be read as one that it is not, and its verdict come out wrong. */
+/** Regression tests for inputs that could be misread and get a wrong verdict. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -36,7 +36,7 @@ const txn = (...steps: readonly string[]): string =>
     .join('')
 
 describe('a history', () => {
-  it('of transactions that append is refused, and not taken for one of registers', () => {
+  it('of list-append transactions is rejected rather than read as registers', () => {
     expect(judged(txn('[[:append :x 1]]', '[[:append :x 2]]', '[[:r :x [1 2]]]'))).toMatch(/^history-operation h: .*append.* is not a step/)
     expect(judged(txn('[[:w :x 1]]', '[[:r :x 1]]'))).toBe('holds')
     expect(judged(txn('[[:w :x 1]]', '[[:r :x 2]]'))).toBe('violated')
@@ -44,7 +44,7 @@ describe('a history', () => {
     expect(judged(reads)).toMatch(/^option h: its values are transactions/)
   })
 
-  it('is not read by an option that its operations do not have', () => {
+  it('is rejected if a reading option does not apply to its operations', () => {
     const failed = '{:process 0, :type :invoke, :f :cas, :value [0 1]}\n{:process 0, :type :fail, :f :cas, :value [0 1]}\n'
     expect(judged(failed, { reading: { fail: { cas: 'observed' }, initial: 0 } })).toBe('violated')
     expect(judged(failed, { reading: { fail: { CAS: 'observed' }, initial: 0 } })).toMatch(/^option .*CAS/)
@@ -52,7 +52,7 @@ describe('a history', () => {
     expect(judged(txn('[[:w :x 1]]'), { spec: multiRegister as unknown as Spec, reading: { nil: 'unknown' } })).toBe('holds')
   })
 
-  it('that a recorder has saved gets the verdict that it had', async () => {
+  it('keeps its verdict when a recorder saves it', async () => {
     const record = recorder()
     const client = record.client()
     await client.call('write', 1, async () => {})
@@ -64,20 +64,20 @@ describe('a history', () => {
     }
   })
 
-  it('is text in UTF-8, or it is refused where it is not', () => {
+  it('is rejected if it is not valid UTF-8', () => {
     const bytes = Buffer.from('{"process":0,"type":"invoke","f":"read"}\n{"process":0,"type":"ok","f":"read","value":"ab"}\n')
     bytes[bytes.length - 5] = 0xff
     expect(judged(bytes)).toMatch(/^history-syntax h:2:\d+: found bytes that are not UTF-8/)
   })
 
-  it('has sets, which are equal however they are printed', () => {
+  it('compares EDN sets regardless of their order', () => {
     const { history } = readText(
       '{:process 0, :type :invoke, :f :write, :value #{1 2}}\n{:process 0, :type :ok, :f :write, :value #{2 1}}\n{:process 0, :type :invoke, :f :read, :value nil}\n{:process 0, :type :ok, :f :read, :value #{2 1}}\n',
     )
     expect(verify(history, register).verdict).toBe('holds')
   })
 
-  it('has events whose indexes rise', () => {
+  it('is rejected if its indexes do not increase', () => {
     const event = { process: 0, f: 'write', value: 1 } as const
     const repeated = [
       { ...event, index: 0, type: 'invoke' as const },
@@ -86,19 +86,19 @@ describe('a history', () => {
     expect(errorOf(() => verify(repeated, register))).toMatch(/^history-events event 0: its index does not increase/)
   })
 
-  it('of a queue that does not start empty is not judged by what was put in', () => {
+  it('of a queue with initial elements is linearizable, but exactly-once does not apply', () => {
     const history = readText('{"process":0,"type":"invoke","f":"dequeue"}\n{"process":0,"type":"ok","f":"dequeue","value":1}\n').history
     expect(verify(history, queue, { initial: [1] }).verdict).toBe('holds')
     expect(verify(history, queue, { initial: [1], level: 'exactly-once' }).verdict).toBe('inapplicable')
   })
 
-  it('has a witness that can be checked against operations read anew', () => {
+  it('has a witness that is valid for a fresh copy of its operations', () => {
     const history = readText(txn('[[:w :x 1]]').replaceAll(':txn', ':write')).history
     const { decision } = judge(operationsOf(history, register), register)
     expect(decision.verdict === 'holds' && witnessError(decision.witness ?? [], operationsOf(history, register), register, null)).toBeNull()
   })
 
-  it('cannot be made of commands that the object does not have', () => {
+  it('cannot be generated from commands that the specification lacks', () => {
     expect(
       errorOf(() => linearizable(counter, { commands: { raed: fc.constant(null) }, system: () => ({ raed: async () => null }) })),
     ).toMatch(/^option commands: counter: unknown operation "raed"/)

@@ -7,7 +7,7 @@ import { isOpen, layOut } from './picture-layout.ts'
 const widthOf = ({ id }: Operation): number => 3 + (id % 5) * 3
 
 describe('the layout of operations', () => {
-  it('gives every operation its room, in parts of the width, and calls it in exactly one', () => {
+  it('gives every bar its minimum width, and draws each call and return in exactly one band', () => {
     fc.assert(
       fc.property(arbitraryOperations, fc.integer({ min: 18, max: 80 }), (operations, columns) => {
         const bars = layOut(operations, columns, widthOf).flatMap(({ lanes }) => lanes.flatMap((lane) => lane.bars))
@@ -24,7 +24,7 @@ describe('the layout of operations', () => {
     )
   })
 
-  it('puts what happened earlier further left, and bars of a lane apart', () => {
+  it('orders events from left to right, and separates the bars of a lane', () => {
     fc.assert(
       fc.property(arbitraryOperations, fc.integer({ min: 18, max: 80 }), (operations, columns) => {
         let before = -1
@@ -53,18 +53,18 @@ describe('the layout of operations', () => {
     )
   })
 
-  it('draws operations that meet at one time as concurrent', () => {
+  it('draws operations that touch as concurrent', () => {
     const [band] = layOut(drawn([0, 'write', 1, 1, 0, 2], [1, 'read', null, 1, 2, 3]), 80, () => 4)
     const [write, read] = band?.lanes.map(({ bars }) => bars[0]) ?? []
     expect(read?.from).toBeLessThan(write?.to ?? 0)
   })
 
-  it('gives a process two lanes, one below the other, where its operations overlap', () => {
+  it('gives a process two adjacent lanes if its operations overlap', () => {
     const operations = drawn([0, 'write', 1, 1, 0, 5], [1, 'read', null, 1, 1, 2], [0, 'write', 2, 2, 3, 4])
     expect(layOut(operations, 80, () => 4).map(({ lanes }) => lanes.map(({ process }) => process))).toEqual([[0, 0, 1]])
   })
 
-  it('breaks where few operations are running', () => {
+  it('breaks bands at points with few running operations', () => {
     const four = (first: number) => [0, 1, 2, 3].map((i) => [i, 'write', i, i, first + i, first + i + 4] as const)
     for (const columns of [21, 22, 23]) {
       const bands = layOut(drawn(...four(0), ...four(10)), columns, () => 9)

@@ -1,41 +1,40 @@
 /**
- * Where the bars of a picture of operations stand: a lane for each process, a column for each call and each return, in their
- * order, and as many parts one below the other as the width asks for. Distances say nothing; only the order does.
+ * Lays out a timeline of operations: one lane per process, and one column per call and return. A timeline that is too wide wraps into
+ * several bands. Columns show only the order of events, not durations.
  */
 import { sortBy } from '../../core/collections.ts'
 import { type Placed, placedInTime, type RankedEvent, type Track } from '../../core/tracks.ts'
 import type { Operation } from '../../properties/index.ts'
 
+/** The part of an operation that is drawn in one band. */
 export interface Bar {
   readonly operation: Operation
-  /** First and last column. */
+  /** The first and last column, inclusive. */
   readonly from: number
   readonly to: number
-  /** Whether it is called in an earlier part, or returns in a later one. */
+  /** Whether the operation was called in an earlier band (`begun`), or returns in a later one (`continues`). */
   readonly begun: boolean
   readonly continues: boolean
 }
 
-/** A line of bars that do not overlap, in order of columns. A process has one, unless its own operations overlap. */
+/** A row of disjoint bars, from left to right. A process has several lanes only if its own operations overlap. */
 export interface BarLane {
   readonly process: Operation['process']
   readonly bars: readonly Bar[]
 }
 
+/** One horizontal strip of a wrapped timeline. */
 export interface Band {
-  /** Those in which something happens. */
+  /** The lanes that have a bar in this band. */
   readonly lanes: readonly BarLane[]
-  /** Operations of earlier parts that never return. */
+  /** Operations that were called in earlier bands and never return. */
   readonly stillOpen: readonly Operation[]
 }
 
-/** Columns that the bar of an operation takes at least, both ends included. */
+/** Returns the minimum width of an operation's bar, in columns, including both ends. */
 export type BarWidth = (operation: Operation) => number
 
-/**
- * Lays operations out in parts of at most so many columns. Bars must leave three columns free in every part, or wider parts
- * come out.
- */
+/** Lays out operations in bands of at most `columns` columns. Every bar must be at least three columns narrower, or a band may overflow. */
 export function layOut(operations: readonly Operation[], columns: number, barWidth: BarWidth): Band[] {
   const { placed, events } = placedInTime(operations)
   const bands: Band[] = []
@@ -55,19 +54,19 @@ export function isOpen({ return: end }: Operation): boolean {
   return end === Number.POSITIVE_INFINITY
 }
 
-/** A part that begins at the event of rank `first`, while the operations `begun` are running. */
+/** The start of a band: `first` is the rank of its first event, and `begun` holds the operations that are running then. */
 interface Part {
   readonly events: readonly RankedEvent<Operation>[]
   readonly first: number
-  /** Those that never return are not among them. */
+  /** Excludes operations that never return. */
   readonly begun: readonly Placed<Operation>[]
   readonly barWidth: BarWidth
 }
 
-/** The rank of the first event that is left to the next part. */
+/** Returns the rank of the first event of the next band. */
 function bandEnd(part: Part, columns: number): number {
   const { events, first } = part
-  // At least one event a part, or it would never end.
+  // Each band takes at least one event, which guarantees progress.
   let last = first + 1
   const cuts = new Map<number, number>()
   for (let end = first + 1; end <= events.length; end++) {
@@ -77,28 +76,28 @@ function bandEnd(part: Part, columns: number): number {
     last = end
   }
   if (last === events.length) return last
-  // Rather a little earlier than through the middle of many operations.
+  // Prefer a slightly earlier break that cuts fewer operations.
   let best = last
   for (let end = last; end > first + (last - first) * 0.6; end--) if ((cuts.get(end) ?? 0) < (cuts.get(best) ?? 0)) best = end
   return best
 }
 
 interface Columns {
-  /** Of the events from the first of the part on. */
+  /** The column of each event of the band, in order. */
   readonly at: readonly number[]
-  /** The last column of the part. */
+  /** The last column of the band. */
   readonly right: number
-  /** The operations that it cuts through at its right; those that never return are not among them. */
+  /** The operations that are cut at the right edge, excluding those that never return. */
   readonly crossing: readonly Placed<Operation>[]
 }
 
-/** The leftmost columns that leave room for every bar of a part that ends before the event of rank `end`. */
+/** Assigns the leftmost columns that leave room for every bar, for a band that ends before the event of rank `end`. */
 function columnsOf({ events, first, begun, barWidth }: Part, end: number): Columns {
   const at: number[] = []
   const running = new Set(begun)
   const freeAt = new Map<Track, number>()
   const rightOf = (of: Placed<Operation>): number => (of.call < first ? 0 : (at[of.call - first] ?? 0)) + barWidth(of.item) - 1
-  // The column at the left edge shows that an operation has begun before.
+  // Column 0 is reserved for the mark of operations that began in an earlier band.
   let next = begun.length > 0 ? 1 : 0
   for (const { of, isCall } of events.slice(first, end)) {
     const column = Math.max(next, isCall ? (freeAt.get(of.track) ?? 0) : rightOf(of))

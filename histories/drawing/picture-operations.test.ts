@@ -16,7 +16,7 @@ const stale = drawn(
 const plain = { colours: false }
 
 describe('the picture of operations', () => {
-  it('shows who overlaps whom, who crashed, and what fails', () => {
+  it('shows overlaps, crashed operations and the failing operation', () => {
     expect(showOperations(stale, { ...plain, mark: new Set([4]) })).toMatchInlineSnapshot(`
       "process  time →
             0  ├─ write 1 ────┤ ├─ cas [1 2] → ok ─┤
@@ -28,7 +28,7 @@ describe('the picture of operations', () => {
     `)
   })
 
-  it('draws what matters heavier than the rest', () => {
+  it('draws the operations of the conflict with heavy lines', () => {
     expect(showOperations(stale, { ...plain, mark: new Set([4]), core: new Set([0, 4]) })).toMatchInlineSnapshot(`
       "process  time →
             0  ┣━ write 1 ━━━━┫ ├─ cas [1 2] → ok ─┤
@@ -41,7 +41,7 @@ describe('the picture of operations', () => {
     expect(showOperations(stale, { ...plain, core: new Set([0, 1, 2, 3, 4]) })).toBe(showOperations(stale, plain))
   })
 
-  it('goes on below where the width ends', () => {
+  it('wraps into bands when it exceeds the width', () => {
     const operations = drawn(...[0, 1, 2, 3, 4, 5, 6, 7].map((i) => [i % 3, 'write', `v${i}`, null, 3 * i, 3 * i + 4] as const), [
       'crashing',
       'write',
@@ -67,7 +67,7 @@ describe('the picture of operations', () => {
     `)
   })
 
-  it('keeps lanes in line under wide characters, and shortens long values in the middle', () => {
+  it('aligns lanes that contain wide characters, and shortens long values in the middle', () => {
     const operations = drawn(
       [0, 'write', '日本語', null, 0, 2],
       ['東京', 'read', null, '日本語', 1, 3],
@@ -90,7 +90,7 @@ describe('the picture of operations', () => {
     `)
   })
 
-  it('says the same without colour', () => {
+  it('has the same text with and without colour', () => {
     const options = { mark: new Set([4]), core: new Set([0, 4]) }
     const coloured = showOperations(stale, { ...options, colours: true })
     expect(coloured).toContain('\u001b[31m┣━ ✗ read → 0 ━┫')
@@ -105,14 +105,14 @@ describe('the picture of operations', () => {
     expect(showOperations([], plain)).toBe('')
   })
 
-  it('is never wider than asked, marks what fails, and lets no control character through', () => {
+  it('stays within the width, marks the failing operation, and escapes control characters', () => {
     fc.assert(
       fc.property(arbitraryOperations, fc.integer({ min: 40, max: 120 }), fc.nat(), fc.nat(), (operations, width, marked, matters) => {
         const mark = new Set([marked % 30])
         const picture = showOperations(operations, { ...plain, width, mark, core: new Set([matters % 30]) })
         for (const line of picture.split('\n')) {
           expect(textWidth(line)).toBeLessThanOrEqual(width)
-          // Isolates keep words that are written from right to left in their place.
+          // Bidirectional isolates are allowed: they keep right-to-left text in position.
           expect(line.replaceAll(/[\u2068\u2069]/g, '')).not.toMatch(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/u)
           expect(line).toBe(line.trimEnd())
         }

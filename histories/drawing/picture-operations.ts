@@ -1,6 +1,6 @@
 /**
- * Draws recorded operations for a terminal or a bug report: one lane a process, each operation a bar from its call to its
- * return, time from left to right. Never wider than asked, and readable without colour.
+ * Draws operations as a text timeline: one lane per process, and one bar from each call to its return. The output stays within the
+ * requested width and is readable without colour.
  */
 import { requireOptions } from '../../core/history-options.ts'
 import { printed, type Style, type StyledText, span, textWidth, visible } from '../../core/text/text.ts'
@@ -10,26 +10,26 @@ import { type Band, type Bar, isOpen, layOut } from './picture-layout.ts'
 import { whole, wrapWhole } from './picture-text.ts'
 
 export interface OperationsOptions {
-  /** Columns that the picture may take; 80 by default. */
+  /** The maximum width in columns; 80 by default. */
   readonly width?: number
-  /** Whether to colour; the picture says the same without. */
+  /** Whether to use ANSI colours. They carry no extra information. */
   readonly colours: boolean
-  /** Ids of the operations that fail, marked with `✗`. */
+  /** The IDs of the failing operations, which are marked with `✗`. */
   readonly mark?: ReadonlySet<number>
-  /** Ids of the operations that matter, drawn heavier than the others; all of them by default. */
+  /** The IDs of the operations in the conflict, which are drawn with heavy lines. By default all are drawn alike. */
   readonly core?: ReadonlySet<number>
 }
 
-/** The least width that pictures are drawn in. */
+/** Smaller widths are raised to this many columns. */
 export const widthMin = 40
 
-/** The picture, ready to print; empty where there are no operations. */
+/** Returns the timeline as text, or an empty string if there are no operations. */
 export function showOperations(operations: readonly Operation[], options: OperationsOptions): string {
   requireOptions('showOperations', options, { width: true, colours: true, mark: true, core: true })
   return printed(operationRows(operations, options), options.colours)
 }
 
-/** The same as lines, with what the signs in it mean. */
+/** Returns the timeline and its legend as styled lines. */
 export function operationRows(
   operations: readonly Operation[],
   { width: asked = 80, mark = new Set(), core }: OperationsOptions,
@@ -68,7 +68,7 @@ interface Drawing {
   readonly label: (operation: Operation) => string
 }
 
-/** One part with the longest labels that fit into one; else several, with labels of middling length. */
+/** Uses the longest labels with which the timeline fits in one band. If none fit, wraps it with labels of medium length. */
 function fittedBands(
   operations: readonly Operation[],
   columns: number,
@@ -89,7 +89,7 @@ function fittedBands(
   }
 }
 
-/** Columns of a bar beside its label: `├─ label ─┤` and `├─ label ╌╌ ?`; and of a part, where bars begin at its edge or go on. */
+/** The columns that a bar needs beside its label, in `├─ label ─┤` and `├─ label ╌╌ ?`, and that a band needs for continuation marks. */
 const returnedExtra = 6
 const openExtra = 8
 const bandExtra = 3
@@ -99,7 +99,7 @@ function labelOf(operation: Operation, marked: boolean, columns: number): string
   return `${sign}${fitted((width) => operationText(operation, width), columns - sign.length)}`
 }
 
-/** The longest version of a text that takes at most so many columns; wide characters take two. */
+/** Shortens a text until it fits in `columns` columns. Wide characters take two. */
 function fitted(text: string | ((characters: number) => string), columns: number): string {
   const version = typeof text === 'string' ? (characters: number) => shortened(text, characters) : text
   let characters = columns
@@ -139,7 +139,7 @@ function styleOf({ operation: { id } }: Bar, { mark, light }: Drawing): Style | 
   return mark.has(id) ? ['bold', 'red'] : light(id) ? 'dim' : undefined
 }
 
-/** What the signs mean that are in the picture. */
+/** Explains the symbols that occur in the timeline. */
 function legend(bands: readonly Band[], { mark, heavy, width }: Drawing): StyledText[] {
   const bars = bands.flatMap(({ lanes }) => lanes.flatMap((lane) => lane.bars))
   const signs: readonly (readonly [string, (bar: Bar) => boolean])[] = [

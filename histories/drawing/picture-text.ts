@@ -1,14 +1,15 @@
-/** Lists as text: what belongs together is not broken across lines. */
+/** Wraps text without breaking marked phrases, such as the items of a list. */
 import { type StyledText, span, type WrapOptions, wrap } from '../../core/text/text.ts'
 
-// Stands for a space at which no line may end.
+// Marks a space at which a line must not break.
 const bond = '\u00a0'
 
-/** A piece of text that `wrapWhole` breaks only where it is wider than a line. */
+/** Marks a phrase so that `wrapKeepingPhrases` breaks it only if it is wider than a line. */
 export function whole(text: string): string {
   return text.replaceAll(' ', bond)
 }
 
+/** Wraps text, then restores the spaces that `unbreakable` replaced. */
 export function wrapWhole(text: StyledText, options: WrapOptions): StyledText[] {
   return wrap(text, options).map((line) => line.map(({ text: piece, style }) => span(piece.replaceAll(bond, ' '), style)))
 }

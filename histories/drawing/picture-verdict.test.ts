@@ -9,7 +9,7 @@ const said = (level: LevelName): string[] =>
   })
 
 describe('a verdict', () => {
-  it('is said of histories, where the level is an adjective', () => {
+  it('uses the adjective of a level that has one', () => {
     expect(said('linearizable')).toEqual([
       '✓ linearizable',
       '✗ not linearizable',
@@ -19,7 +19,7 @@ describe('a verdict', () => {
     expect(said('causal')[1]).toBe('✗ not causally consistent')
   })
 
-  it('is said of the level, where that is a name', () => {
+  it('uses the name of a level that has no adjective', () => {
     expect(said('read-your-writes')).toEqual([
       '✓ read-your-writes holds',
       '✗ read-your-writes is violated',

@@ -1,16 +1,16 @@
-/** Verdicts in the words of each level: `not linearizable`, `monotonic-reads holds`. */
+/** Phrases a verdict for its level, as in `not linearizable` or `monotonic-reads holds`. */
 import { match } from 'ts-pattern'
 import type { Style } from '../../core/text/text.ts'
 import type { HistoryJudgement } from '../../properties/index.ts'
 
 export interface VerdictText {
-  /** Says the verdict without colour. */
+  /** A symbol that conveys the verdict without colour. */
   readonly sign: string
   readonly text: string
   readonly style: Style
 }
 
-/** A level that a history can be said to have is an adjective; other levels, such as guarantees, are names. */
+/** The levels that are phrased as adjectives. All others are phrased as "NAME holds". */
 const adjectives: Readonly<Record<string, string>> = {
   linearizable: 'linearizable',
   linearizability: 'linearizable',

@@ -49,8 +49,8 @@ function judgement(decision: Decision, more: Partial<HistoryJudgement> = {}): Hi
 
 const plain = { colours: false }
 
-describe('a judgement', () => {
-  it('of a violation says which operation, draws those that matter, and what was possible', () => {
+describe('showJudgement', () => {
+  it('shows the failing operation, the conflict and the possible states of a violation', () => {
     expect(showJudgement(judgement(violated), { ...plain, file: 'etcd_003.log' })).toMatchInlineSnapshot(`
       "✗ not linearizable: etcd_003.log
         cas-register · 120 operations · just-in-time linearization · 3.2 ms
@@ -72,7 +72,7 @@ describe('a judgement', () => {
     `)
   })
 
-  it('of a short history on a key draws what else happened to it', () => {
+  it('draws all operations on the key if there are few', () => {
     const options = { ...plain, file: 'etcd_003.log', operations }
     expect(showJudgement(judgement(violated, { key: 'x', objects: 2, operations: 6 }), options)).toMatchInlineSnapshot(`
       "✗ not linearizable: etcd_003.log
@@ -96,7 +96,7 @@ describe('a judgement', () => {
     `)
   })
 
-  it('names a guarantee that is violated, and the end of a long order', () => {
+  it('names the violated guarantee, and shows only the end of a long order', () => {
     const longest = Array.from({ length: 1240 }, (_, i) => ({ ...write, id: i, input: i, key: undefined }))
     const text = showJudgement(judgement({ ...violated, longest, failing: null }, { level: 'read-your-writes' }), { ...plain, width: 60 })
     expect(text).toMatchInlineSnapshot(`
@@ -121,7 +121,7 @@ describe('a judgement', () => {
     `)
   })
 
-  it('that is unknown says what stopped it, and what to do', () => {
+  it('shows the limit and the hint for an unknown verdict', () => {
     const decision = { verdict: 'unknown', algorithm: 'search', limit: 'time', reached: '40 of 90 operations linearized' } as const
     expect(showJudgement(judgement(decision, { objects: 3, seconds: 30 }), { ...plain, hint: 'raise --time' })).toMatchInlineSnapshot(`
       "? unknown whether linearizable
@@ -132,7 +132,7 @@ describe('a judgement', () => {
     `)
   })
 
-  it('that holds shows the beginning of an order', () => {
+  it('shows the start of the witness order if the level holds', () => {
     const witness = [...operations, ...operations]
     const decision = { verdict: 'holds', algorithm: 'search', witness, note: 'every read is at most 2 writes old' } as const
     expect(showJudgement(judgement(decision, { level: 'sequential', seconds: 1.5 }), plain)).toMatchInlineSnapshot(`
@@ -146,7 +146,7 @@ describe('a judgement', () => {
     expect(showJudgement(judgement({ ...decision, witness: null }), plain)).not.toContain('order')
   })
 
-  it('that does not apply says why', () => {
+  it('gives the reason if the level does not apply', () => {
     const decision = { verdict: 'inapplicable', algorithm: 'none', reason: 'a queue has no reads' } as const
     expect(showJudgement(judgement(decision, { level: 'causal' }), plain)).toMatchInlineSnapshot(`
       "– causally consistent: not applicable
@@ -156,13 +156,13 @@ describe('a judgement', () => {
     `)
   })
 
-  it('says the same without colour', () => {
+  it('has the same text with and without colour', () => {
     const coloured = showJudgement(judgement(violated), { colours: true })
     expect(coloured).toContain('\u001b[')
     expect(stripVTControlCharacters(coloured)).toBe(showJudgement(judgement(violated), plain))
   })
 
-  it('draws the failing operation even of too many that matter', () => {
+  it('includes the failing operation when the conflict is too large to draw', () => {
     const core = drawn(...Array.from({ length: 300 }, (_, i) => [i % 4, 'write', i, i, 2 * i, 2 * i + 5] as const))
     const text = showJudgement(judgement({ ...violated, core, failing: core[100] ?? null }), plain)
     expect(text).toContain('40 of the 300 operations of the conflict:')
@@ -170,7 +170,7 @@ describe('a judgement', () => {
     expect(text).not.toMatch(/write 104 /)
   })
 
-  it('is never wider than asked, and lets no control character through', () => {
+  it('stays within the width, and escapes control characters', () => {
     const text = fc.string({ unit: 'binary', maxLength: 80 })
     const decisions = fc.tuple(arbitraryOperations, text, fc.array(text, { maxLength: 4 })).map(([some, sentence, states]): Decision[] => [
       { ...violated, core: some, failing: some[3] ?? null, longest: some, sentence, states },
@@ -189,7 +189,7 @@ describe('a judgement', () => {
           })
           for (const line of shown.split('\n')) {
             expect(textWidth(line)).toBeLessThanOrEqual(width)
-            // Isolates keep words that are written from right to left in their place.
+            // Bidirectional isolates are allowed: they keep right-to-left text in position.
             expect(line.replaceAll(/[\u2068\u2069]/g, '')).not.toMatch(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/u)
           }
         }

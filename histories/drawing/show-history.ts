@@ -1,6 +1,6 @@
 /**
- * Shows what an oracle says of a history: the verdict, and the evidence for it. Of a violation, the operations that matter as
- * a picture and why the one that is marked cannot be explained. Never wider than asked, and readable without colour.
+ * Formats the verdict on a history with its evidence. A violation gets an explanation and a timeline of the conflicting operations. The
+ * output stays within the requested width and is readable without colour.
  */
 
 import { match } from 'ts-pattern'
@@ -19,19 +19,24 @@ import { verdictText } from './picture-verdict.ts'
 export { type OperationsOptions, showOperations } from './picture-operations.ts'
 
 export interface JudgementOptions {
-  /** The name of the file, as the reader knows it. */
+  /** The file name to display. */
   readonly file?: string
-  /** Columns that the text may take; 80 by default. */
+  /** The maximum width in columns; 80 by default. */
   readonly width?: number
-  /** Whether to colour; the text says the same without. */
+  /** Whether to use ANSI colours. They carry no extra information. */
   readonly colours: boolean
-  /** The operations of the history. Where they are few they are drawn around those that matter. */
+  /** All operations of the history. If there are few, they are drawn as context for the conflict. */
   readonly operations?: readonly Operation[]
-  /** What to do about a verdict that is unknown. */
+  /** Advice to print if a resource limit stopped the check. */
   readonly hint?: string
 }
 
-/** The judgement, ready to print. */
+/**
+ * Formats a verdict and its evidence for a terminal.
+ *
+ * @example
+ * console.log(showJudgement(verify(history, register), { colours: false }))
+ */
 export function showJudgement(judgement: HistoryJudgement, options: JudgementOptions): string {
   requireOptions('showJudgement', options, { file: true, width: true, colours: true, operations: true, hint: true })
   const width = Math.max(options.width ?? 80, widthMin)
@@ -45,9 +50,9 @@ export function showJudgement(judgement: HistoryJudgement, options: JudgementOpt
   return printed([...headline(judgement, width, options.file), ...evidence], options.colours)
 }
 
-/** A picture of more operations explains nothing. */
+/** The most operations in one timeline; more would be unreadable. */
 const drawnMax = 40
-/** Histories of up to so many operations are drawn whole. */
+/** Histories of up to this many operations are drawn in full. */
 const contextMax = 24
 const longestShown = 8
 const witnessShown = 8
@@ -106,7 +111,7 @@ function violatedLines(
   return ending.length === 0 ? lines : [...lines, [], ...ending]
 }
 
-/** The sentence, broken inside none of the operations that matter. */
+/** Marks the operations that the sentence mentions as unbreakable. */
 function operationsWhole(sentence: string, { core, failing, longest = [] }: Violated): string {
   const operations = [...(failing === null ? [] : [failing]), ...core.slice(0, drawnMax), ...longest.slice(-longestShown)]
   const texts = operations.map((operation) => operationText({ ...operation, key: undefined }))
@@ -130,7 +135,7 @@ function picture(
         ? null
         : `the conflict, ${matter.length} of ${plural(judgement.operations, 'operation')}:`
   const { key } = judgement
-  // The key has been said already.
+  // The headline already names the key.
   const plain = key === undefined ? drawn : drawn.map((operation) => ({ ...operation, key: undefined }))
   const rows = operationRows(plain, {
     width: options.width,
@@ -152,7 +157,7 @@ function union(operations: readonly Operation[], others: readonly Operation[]): 
   return [...operations, ...others.filter(({ id }) => !ids.has(id))]
 }
 
-/** As many as a picture shows, in order of their calls: the last ones that were called before the failing one returned. */
+/** Selects up to `drawnMax` operations in call order: the last ones that were called before the failing one returned. */
 function lastOf(operations: readonly Operation[], failing: Operation | null): readonly Operation[] {
   const sorted = sortBy(operations, ({ call }) => call)
   const at = failing === null ? sorted.length : sorted.findIndex(({ id }) => id === failing.id)
@@ -171,14 +176,13 @@ function longestText(longest: readonly Operation[], { level, key }: HistoryJudge
   return [span(`The longest ${noun} found: `, 'dim'), span(order), span(` ${whole(`(${plural(longest.length, 'operation')})`)}`, 'dim')]
 }
 
-/** Text under the headline; control characters in it are escaped. */
+/** Indents and wraps text under the headline, and escapes control characters. */
 function paragraph(text: StyledText, width: number): StyledText[] {
   const escaped = text.map(({ text: piece, style }) => span(visible(piece), style))
   return wrapWhole(escaped, { width: width - indent, linesMax: 8 }).map((line) => [span(' '.repeat(indent)), ...line])
 }
 
-/** `1 key`, `1,240 operations` */
-/** `0.02 s`, `34.0 s`; less than what can be read as `0.00` in milliseconds. */
+/** Formats a duration as `3.2 ms`, `0.02 s` or `34.0 s`. */
 function elapsed(seconds: number): string {
   if (seconds < 0.01) return `${(seconds * 1000).toFixed(1)} ms`
   return `${seconds.toFixed(seconds < 10 ? 2 : 1)} s`

@@ -1,4 +1,4 @@
-/** Shows what the oracle says of transactions: one level with its proof, or a table of all levels with the proofs of the weakest violated. */
+/** Formats isolation verdicts: one level with its proof, or a table of levels with proofs for the weakest violated ones. */
 import { type OptionNames, requireOptions } from '../../core/history-options.ts'
 import { shortTime } from '../../core/text/quantities.ts'
 import { printed, type Style, type StyledText, span, visible, wrap } from '../../core/text/text.ts'
@@ -10,20 +10,20 @@ import { type LevelBase, type LevelOrder, levelBases } from '../../properties/is
 import { verdictText } from './picture-verdict.ts'
 
 export interface IsolationTextOptions {
-  /** The name of the file, as the reader knows it. */
+  /** The file name to display. */
   readonly file?: string
-  /** Such as `list-append`. */
+  /** The transaction model, such as `list-append`. */
   readonly model: string
-  /** Columns that the text may take; 80 by default. */
+  /** The maximum width in columns; 80 by default. */
   readonly width?: number
   readonly colours: boolean
-  /** What to do about a verdict that is unknown. */
+  /** Advice to print if a resource limit stopped the check. */
   readonly hint?: string
 }
 
 const textOptionNames: OptionNames<IsolationTextOptions> = { file: true, model: true, width: true, colours: true, hint: true }
 
-/** A judgement, ready to print: in full where it is of one level. */
+/** Formats an isolation verdict for a terminal: in detail for a single level, and as a table for several. */
 export function showIsolation(judgement: IsolationJudgement, options: IsolationTextOptions): string {
   requireOptions('showIsolation', options, textOptionNames)
   const [only] = judgement.levels
@@ -31,7 +31,7 @@ export function showIsolation(judgement: IsolationJudgement, options: IsolationT
   return allLevels(judgement, options)
 }
 
-/** All anomalies that were found, with a proof of each. */
+/** Lists the anomalies that were found, with a proof of the first of each kind. */
 export function showAnomalies(judgement: IsolationJudgement, options: IsolationTextOptions): string {
   requireOptions('showAnomalies', options, textOptionNames)
   const { width = 80, colours } = options
@@ -50,7 +50,7 @@ export function showAnomalies(judgement: IsolationJudgement, options: IsolationT
   )
 }
 
-/** The reason in one line, for lists of files. */
+/** Returns a one-line reason for the first violated level, or an empty string if there is none. */
 export function isolationReason(judgement: IsolationJudgement): string {
   const violated = judgement.levels.find(({ verdict }) => verdict === 'violated')
   const story = violated && storyOfLevel(violated, judgement)

@@ -1,4 +1,4 @@
-/** Shows what was found of a workload: the verdict, and of each thing found the sentence and the events that show it. */
+/** Formats the verdict on a workload, with the explanation and the events of each finding. */
 import { requireOptions } from '../../core/history-options.ts'
 import { shortTime } from '../../core/text/quantities.ts'
 import { printed, type StyledText, span, visible, wrap } from '../../core/text/text.ts'
@@ -8,7 +8,7 @@ import { processName } from '../../properties/operation-text.ts'
 import { eventsAt } from '../reading/events-at.ts'
 import { verdictText } from './picture-verdict.ts'
 
-/** What was judged, and what was found. */
+/** A workload's history together with the result of checking it. */
 export interface JudgedWorkload {
   readonly model: WorkloadName
   readonly history: readonly HistoryEvent<Value>[]
@@ -17,17 +17,17 @@ export interface JudgedWorkload {
 }
 
 export interface WorkloadTextOptions {
-  /** The name of the file, as the reader knows it. */
+  /** The file name to display. */
   readonly file?: string
-  /** Columns that the text may take; 80 by default. */
+  /** The maximum width in columns; 80 by default. */
   readonly width?: number
   readonly colours: boolean
 }
 
-/** Things of one name that are shown. */
+/** The most findings that are shown of each kind. */
 const shownMax = 3
 
-/** A verdict, ready to print. */
+/** Formats a workload verdict for a terminal. */
 export function showWorkload(judged: JudgedWorkload, options: WorkloadTextOptions): string {
   requireOptions('showWorkload', options, { file: true, width: true, colours: true })
   const { file, width = 80, colours } = options
@@ -54,7 +54,7 @@ export function showWorkload(judged: JudgedWorkload, options: WorkloadTextOption
   return printed(lines, colours)
 }
 
-/** The level, as verdicts speak of it. */
+/** Returns the phrase that stands for the level in a workload's verdict. */
 export function workloadLevel(model: WorkloadName): string {
   return `the ${model} invariant`
 }
@@ -91,5 +91,5 @@ export function eventText({ process, type, f, value, key }: HistoryEvent<Value>)
   return `${processName(process)} ${type} ${f}${key === undefined ? '' : ` of ${showValue(key)}`}${said}`
 }
 
-/** Characters that are shown of a value: a set of many elements is cut. */
+/** Values, such as large sets, are truncated to this many characters. */
 const valueMax = 200

@@ -8,8 +8,8 @@ function transactionsIn(text: string): Transaction[] {
   return Array.from({ length: table.count }, (_, t) => transactionOf(table, t))
 }
 
-describe('a history of AWDIT', () => {
-  it('has its transactions between lines of hyphens, and its sessions between lines of equals signs', () => {
+describe('the AWDIT reader', () => {
+  it('splits transactions at hyphens and sessions at equals signs', () => {
     const end = { status: 'committed', began: null, ended: null }
     expect(transactionsIn('w 1 1\nr 2 -5\n-----\nr 1 1\n=====\n\n r 1 9223372036854775807 \n-------\n')).toEqual([
       {
@@ -25,11 +25,11 @@ describe('a history of AWDIT', () => {
     ])
   })
 
-  it('has no transactions without steps, but sessions without transactions', () => {
+  it('skips empty transactions, but counts empty sessions', () => {
     expect(transactionsIn('-----\n-----\nw 1 1\n=====\n-----\n=====\nw 1 2\n=====\n').map(({ process }) => process)).toEqual([0, 2])
   })
 
-  it('reads 0 as a value like any other, which something must write', () => {
+  it('treats 0 as an ordinary value that must be written', () => {
     const { table } = readTransactions([Buffer.from('r 1 0\nr 2 0\n-----\nw 1 0\n')], { file: 'h' })
     expect(Array.from(table.version)).toEqual([0, 1, 0])
     expect(Array.from(table.versions.writer)).toEqual([2, -1])
@@ -40,7 +40,7 @@ describe('a history of AWDIT', () => {
     ['w 1 2 3', '1:1', 'found w 1 2 3, expected'],
     ['w 1 2\n--', '2:1', 'found --, expected'],
     ['w 1 2\nw one 2', '2:1', 'found w one 2, expected'],
-  ])('is refused at what is no step: %j', (text, place, message) => {
+  ])('rejects a malformed step: %j', (text, place, message) => {
     expect(errorOf(() => transactionsIn(text))).toBe(
       `history-syntax h:${place}: ${message} a line such as w 1 2 (key and value), ----- between transactions or ===== between sessions`,
     )

@@ -1,7 +1,7 @@
 /**
- * Transactions of registers as AWDIT's tests write them: a step a line, `w key value` or `r key value`, a line `-----` between two
- * transactions of a session, and a line `=====` between two sessions. All have committed, and nothing is said of when. Source: the
- * repository of "AWDIT" (PLDI 2025).
+ * Reads register transactions in the format of AWDIT's tests. Each line is a step, `w key value` or `r key value`; `-----` separates
+ * transactions and `=====` separates sessions. All transactions are committed and have no times. Source: the repository of "AWDIT" (PLDI
+ * 2025).
  */
 import { committedEvents, type RegisterStep } from '../reading/transaction-events.ts'
 import { scalarOf } from './container-names.ts'

@@ -1,6 +1,6 @@
-/** What the programs that record containers call objects and methods, and what we call them. */
+/** Translates the object and method names of LiMo and PolyLin into specification and operation names. */
 
-/** `atomic-stack` is a `stack`; a kind that nobody here knows keeps its name. */
+/** Returns the specification name for an object, such as `stack` for `atomic-stack`. Unknown kinds are passed through. */
 export function modelOfObject(object: string): string {
   const kind = object.replace(/^atomic-/, '')
   switch (kind) {
@@ -30,14 +30,14 @@ const byModel: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'priority-queue': { add: 'insert', offer: 'insert', put: 'insert', remove: 'poll' },
 }
 
-/** The name of a method in a history of ours; one that nobody here knows keeps its name. */
+/** Returns the operation name for a method. Unknown methods are passed through. */
 export function operationOfMethod(method: string, model: string | null): string {
   const inModel = model === null ? undefined : byModel[model]
   if (inModel !== undefined && Object.hasOwn(inModel, method)) return inModel[method] as string
   return Object.hasOwn(everywhere, method) ? (everywhere[method] as string) : method
 }
 
-/** What looks like an integer is one, of any size; anything else is a string. */
+/** Parses an integer of any size. Returns any other text unchanged. */
 export function scalarOf(text: string): number | bigint | string {
   if (!/^-?\d+$/.test(text)) return text
   const value = Number(text)

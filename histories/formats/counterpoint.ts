@@ -1,4 +1,4 @@
-/** Histories in the format of this package: `{"counterpoint": "history", "version": 1, "events": [...]}`. */
+/** Reads Counterpoint's own history format: `{"counterpoint": "history", "version": 1, "events": [...]}`. */
 import { showValue } from '../../core/value.ts'
 import type { Value } from '../../properties/index.ts'
 import { arrayEvents } from './jepsen-json.ts'

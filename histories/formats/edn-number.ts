@@ -1,11 +1,14 @@
-/** Numbers of EDN and Clojure as plain values. */
+/** Parses the number literals of EDN and Clojure. */
 import type { Value } from '../../properties/index.ts'
 
 const decimalInteger = /^[+-]?(?:0|[1-9]\d*)N?$/
 const otherInteger = /^([+-]?)(?:0[xX]([\da-fA-F]+)|0([0-7]+)|([1-9]\d?)[rR]([\da-zA-Z]+))N?$/
 const decimal = /^[+-]?(?:0|[1-9]\d*)(?:\.\d*)?(?:[eE][+-]?\d+)?M?$/
 
-/** Integers keep every digit. A ratio stays text, because no number is equal to `1/3`. `null`: it is none, or too large for a double. */
+/**
+ * Parses a number token. Integers keep every digit, and a ratio such as `1/3` stays text. Returns null if the token is invalid or overflows
+ * a double.
+ */
 export function ednNumber(token: string): Value {
   if (decimalInteger.test(token)) return integer(BigInt(token.replace(/^\+|N$/g, '')))
   if (decimal.test(token)) {

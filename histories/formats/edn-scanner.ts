@@ -1,4 +1,4 @@
-/** Finds where the values of EDN begin and end, without reading them. */
+/** Finds the boundaries of EDN values without parsing them. */
 import { needMore, quoted, type TextSource } from './text-source.ts'
 
 export const quote = 34
@@ -14,14 +14,14 @@ export const closers: Readonly<Record<number, number>> = { 40: 41, 91: 93, 123: 
 
 const isSpace = 1
 const isDelimiter = 2
-/** What each ASCII character is between two tokens. */
+/** The class of each ASCII character: whitespace, delimiter, or 0 for a part of a token. */
 export const kinds: Uint8Array = new Uint8Array(128)
 for (const space of ' \t\n\v\f\r,') kinds[space.charCodeAt(0)] = isSpace
 for (const delimiter of '()[]{}";') kinds[delimiter.charCodeAt(0)] = isDelimiter
 
 /**
- * Reads from `pos` on in the window of a source. Every method throws `needMore` when the window ends too early, so the caller
- * wraps what it reads in one `element`.
+ * Scans the buffered text of a source, starting at `pos`. Any method may throw `needMore` at the end of the buffer, so callers must wrap
+ * their reads in `element`, which refills the buffer and retries.
  */
 export abstract class EdnScanner {
   readonly source: TextSource
@@ -32,7 +32,7 @@ export abstract class EdnScanner {
     this.source = source
   }
 
-  /** What `parse` reads, starting where the source is, and the source is moved behind it. */
+  /** Runs `parse` at the source's position, retrying with more text if needed, and advances the source past the parsed text. */
   element<T>(parse: () => T): T {
     const result = this.source.retry(() => {
       this.text = this.source.text
@@ -43,14 +43,14 @@ export abstract class EdnScanner {
     return result
   }
 
-  /** The code of the next character; -1 at the end of the file. */
+  /** Returns the code of the next character, or -1 at the end of the file. */
   code(): number {
     if (this.pos < this.text.length) return this.text.charCodeAt(this.pos)
     if (this.source.ended) return -1
     throw needMore
   }
 
-  /** Moves past whitespace, commas, comments, metadata and what is discarded. */
+  /** Skips whitespace, commas, comments, metadata and forms discarded by `#_`. */
   skip(): void {
     for (;;) {
       const code = this.code()
@@ -64,7 +64,7 @@ export abstract class EdnScanner {
     }
   }
 
-  /** Moves past a value that nobody looks at: all that counts is where it ends. */
+  /** Skips one value without building it. */
   pass(): void {
     const open: number[] = []
     for (;;) {
@@ -93,18 +93,18 @@ export abstract class EdnScanner {
     }
   }
 
-  /** Moves past a tag such as `#inst`, if one stands here. */
+  /** Skips any tags, such as `#inst`, at the current position. */
   tag(): void {
     while (this.code() === hash) {
       const next = this.codeAt(this.pos + 1)
-      // A set, or one of `##Inf`, `#'name`, `#"..."` and `#(...)`, which are no tags.
+      // Sets, `##Inf`, `#'name`, `#"..."` and `#(...)` are not tags.
       if (next === hash || next === apostrophe || this.#isPrefix()) return
       this.pos = this.tokenEnd(this.pos + 1)
       this.skip()
     }
   }
 
-  /** @throws HistoryError that says what stands here and what should */
+  /** @throws HistoryError that names the token at the current position and the expected one */
   unexpected(expected: string): never {
     const code = this.code()
     if (code < 0) this.fail(`the file ends, expected ${expected}; it may be truncated`)
@@ -139,7 +139,7 @@ export abstract class EdnScanner {
     return end
   }
 
-  /** What stands behind a backslash; the character itself may be a delimiter. */
+  /** Consumes a character literal and returns the text after its backslash, which may itself be a delimiter. */
   protected characterName(): string {
     const start = this.pos + 1
     this.codeAt(start)
@@ -164,7 +164,7 @@ export abstract class EdnScanner {
     this.fail('the file ends inside the string that starts here, expected "; it may be truncated')
   }
 
-  /** Whether the `#` that stands here belongs to the bracket or the string behind it. */
+  /** Whether the `#` at the current position opens a set, a function literal or a regular expression. */
   #isPrefix(): boolean {
     const next = this.codeAt(this.pos + 1)
     return next === 40 || next === 123 || next === quote

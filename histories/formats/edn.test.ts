@@ -61,7 +61,7 @@ describe('the EDN reader', () => {
     expect(read(text)).toEqual(value)
   })
 
-  it('reads the same whatever the chunks', () => {
+  it('returns the same value however the input is chunked', () => {
     const text = '{:a "zwölf 🎲 \\u00e9", ;c\n :b [1 22 9007199254740993 #_ x #t nil] \\newline -1.5e3}'
     const bytes = Buffer.from(text)
     for (let at = 1; at < bytes.length; at++)
@@ -69,7 +69,7 @@ describe('the EDN reader', () => {
     expect(keyOf(readChunks([...bytes].map((byte) => Uint8Array.of(byte))))).toBe(keyOf(read(text)))
   })
 
-  it('reads back every value that is written', () => {
+  it('round-trips every value', () => {
     fc.assert(
       fc.property(values, (value) => {
         expect(keyOf(read(showEdn(value)))).toBe(keyOf(value))
@@ -78,7 +78,7 @@ describe('the EDN reader', () => {
     )
   })
 
-  it('finds the end of every value without reading it', () => {
+  it('skips any value, even one that it cannot parse', () => {
     fc.assert(
       fc.property(values, (value) => {
         expect(read(`#_ ${showEdn(value)} 7`)).toBe(7)
@@ -103,7 +103,7 @@ describe('the EDN reader', () => {
     ['\\nope', 'h:1:1: found \\nope, expected a character such as \\a or \\newline'],
     ['', 'h:1:1: the file ends, expected a value; it may be truncated'],
     ['['.repeat(600), 'h:1:513: found values nested more than 512 levels deep, expected plain data'],
-  ])('refuses %j', (text, message) => {
+  ])('rejects %j', (text, message) => {
     expect(errorOf(() => read(text))).toBe(`history-syntax ${message}`)
   })
 })

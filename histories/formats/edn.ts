@@ -1,7 +1,7 @@
 /**
- * A reader of EDN, the notation of Clojure's data, into plain values. Integers keep every digit; keywords are strings with
- * their colon (`":x"`), but as keys of maps without it; lists, vectors and sets are arrays; characters, symbols, ratios and `##Inf` are
- * strings. Tags and metadata are dropped, and so is what `#_` discards.
+ * Parses EDN, Clojure's data notation, into plain values. Integers keep every digit. Keywords become strings with their colon (`":x"`),
+ * except as map keys. Lists, vectors and sets become arrays. Characters, symbols, ratios and `##Inf` become strings. Tags, metadata and
+ * forms after `#_` are dropped.
  * Source: the edn format specification (edn-format/edn).
  */
 import { sortBy } from '../../core/collections.ts'
@@ -11,7 +11,7 @@ import { ednNumber } from './edn-number.ts'
 import { apostrophe, backslash, closers, colon, EdnScanner, hash, kinds, quote } from './edn-scanner.ts'
 import { needMore, quoted } from './text-source.ts'
 
-/** Values nested deeper than this are refused, before they exhaust the stack of whoever reads them. */
+/** Deeper nesting is rejected, so that recursion over a value cannot overflow the stack. */
 export const nestingMax = 512
 
 const namedCharacters: Readonly<Record<string, string>> = {
@@ -24,7 +24,7 @@ const namedCharacters: Readonly<Record<string, string>> = {
 }
 const escapes: Readonly<Record<string, string>> = { n: '\n', t: '\t', r: '\r', '"': '"', '\\': '\\', b: '\b', f: '\f', '/': '/' }
 
-/** See `EdnScanner` for how its methods are called. */
+/** Parses EDN values. As with `EdnScanner`, calls must be wrapped in `element`. */
 export class EdnReader extends EdnScanner {
   #depth = 0
 
@@ -63,7 +63,7 @@ export class EdnReader extends EdnScanner {
     }
   }
 
-  /** A keyword without its colon, or any other value as it is. */
+  /** Reads a value, and strips the colon if it is a keyword. */
   name(): Value {
     this.skip()
     if (this.code() !== colon) return this.value()
@@ -177,7 +177,7 @@ export class EdnReader extends EdnScanner {
       let key = typeof name === 'string' ? name : keyOf(name)
       if (Object.hasOwn(entries, key)) {
         if (strings.has(key) === isString) this.fail(`found the key ${quoted(key)} twice in a map`, at)
-        // Beside `:a` or 1, the string "a" or "1" keeps its quotes, whichever comes first.
+        // If the string key "a" or "1" collides with `:a` or 1, the string keeps its quotes, in either order.
         const exact = JSON.stringify(key)
         if (isString) key = exact
         else set(entries, exact, entries[key] as Value)
@@ -192,7 +192,7 @@ export class EdnReader extends EdnScanner {
 
   #dispatch(): Value {
     const next = this.codeAt(this.pos + 1)
-    // In which order a set is printed says nothing.
+    // Sets are sorted, because their printed order is arbitrary.
     if (next === 123) return sortBy(this.#list(this.pos + 2, 125), (element) => keyOf(element))
     if (next === hash || next === apostrophe) return this.token()
     if (next === quote) {
@@ -205,7 +205,7 @@ export class EdnReader extends EdnScanner {
     return this.value()
   }
 
-  /** A regular expression, whose backslashes are no escapes. */
+  /** Reads a regular expression literal, leaving its backslashes as they are. */
   #pattern(): string {
     const start = this.pos
     this.passString()
@@ -221,7 +221,7 @@ export class EdnReader extends EdnScanner {
   }
 }
 
-/** Also a key named `__proto__` is only a key. */
+/** Sets an own property, even if the key is `__proto__`. */
 function set(record: { [key: string]: Value }, key: string, value: Value): void {
   if (key === '__proto__') Object.defineProperty(record, key, { value, writable: true, enumerable: true, configurable: true })
   else record[key] = value

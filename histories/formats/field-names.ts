@@ -1,9 +1,9 @@
-/** Fields of events under other names. None is read as a field; where one is missing, the error says which name was found instead. */
+/** Recognizes synonyms and typos of event fields. They never replace a field; they only improve the error if that field is missing. */
 import { distance } from 'fastest-levenshtein'
 
 export type Field = 'process' | 'type' | 'f' | 'value' | 'time' | 'key'
 
-/** In lower case, without hyphens and underscores. */
+/** Synonyms, in lower case and without hyphens or underscores. */
 const otherNames: Readonly<Record<Field, readonly string[]>> = {
   process: ['client', 'clientid', 'processid', 'pid', 'thread', 'worker'],
   type: ['kind', 'phase', 'status', 'event'],
@@ -14,10 +14,10 @@ const otherNames: Readonly<Record<Field, readonly string[]>> = {
 }
 
 const known = new Map<string, Field | null>()
-/** Names are few; those of a file that has a new one in every event are not kept. */
+/** Bounds the cache, in case every event has a new field name. */
 const knownMax = 1000
 
-/** The field that this name probably means; null for one that means none, or that is a field itself. */
+/** Returns the standard field that a name probably stands for. Returns null if there is none, or the name is itself standard. */
 export function fieldMeant(name: string): Field | null {
   const seen = known.get(name)
   if (seen !== undefined) return seen
@@ -31,7 +31,7 @@ function guessed(name: string): Field | null {
   return fields.find((field) => field === name || otherNames[field].includes(name)) ?? fields.find((field) => isTypo(name, field)) ?? null
 }
 
-/** One letter is wrong, missing or too much, or two have changed places. */
+/** Whether the name differs from the field by one edit or by two swapped letters. */
 function isTypo(name: string, field: Field): boolean {
   if (field.length < 4) return false
   const letters = (text: string): string => [...text].sort().join('')

@@ -1,4 +1,4 @@
-/** The formats of recorded histories: their names, how a person knows each, and what each leaves open in its own tradition. */
+/** The supported history formats, each with an example and its default interpretation. */
 import type { Reading } from '../../properties/index.ts'
 
 export type FormatName =
@@ -15,15 +15,15 @@ export type FormatName =
 
 export interface Format {
   readonly name: FormatName
-  /** What an event looks like in it. */
+  /** An example event, for help and error messages. */
   readonly looksLike: string
-  /** What the programs that write it mean by failures and by nil. */
+  /** The format's default meaning of failures, nil and the initial state. */
   readonly reading: Reading
-  /** Whether the order of its events is that of time; else only those of one process are in order. */
+  /** Whether events are in real-time order. Otherwise only the events of each process are ordered. */
   readonly timed: boolean
 }
 
-/** By name; in the order in which a person is told of them. */
+/** All formats by name, in the order in which messages list them. */
 export const formats: Readonly<Record<FormatName, Format>> = {
   'jepsen-edn': {
     name: 'jepsen-edn',
@@ -40,7 +40,7 @@ export const formats: Readonly<Record<FormatName, Format>> = {
   'jepsen-log': {
     name: 'jepsen-log',
     looksLike: 'INFO  jepsen.util - 0 :invoke :write 1',
-    // In these logs a cas that fails has run and found another value; any other failure did not happen.
+    // In these logs, a failed cas ran and found another value. Any other failure did not happen.
     reading: { fail: { cas: 'observed' }, nil: 'value' },
     timed: true,
   },
@@ -61,7 +61,7 @@ export const formats: Readonly<Record<FormatName, Format>> = {
   plume: {
     name: 'plume',
     looksLike: 'r(1,2,3,4), with key, value, session, transaction',
-    // What is read before anything is written is 0.
+    // Registers start with 0.
     reading: { nil: 'value', initial: 0 },
     timed: false,
   },
@@ -79,7 +79,7 @@ export const formats: Readonly<Record<FormatName, Format>> = {
   },
 }
 
-/** All formats in one line, each with an example. */
+/** Lists all formats on one line, each with an example. */
 export function listFormats(): string {
   return Object.values(formats)
     .map(({ name, looksLike }) => `${name} (${looksLike})`)

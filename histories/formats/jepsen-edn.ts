@@ -1,6 +1,6 @@
 /**
- * Events as Jepsen writes them in EDN: maps one after another, or in one vector or list, or vectors `[process type f value]`;
- * records with a tag, such as `#jepsen.history.Op{...}`, are read as maps.
+ * Reads Jepsen's EDN events: maps or `[process type f value]` vectors, in sequence or inside one vector or list. Tagged records such as
+ * `#jepsen.history.Op{...}` are read as maps.
  */
 import { isHistoryError } from '../../core/history-error.ts'
 import type { Value } from '../../properties/index.ts'
@@ -29,7 +29,7 @@ export function* jepsenEdnEvents(source: TextSource): Generator<RawEvent, void, 
   })
 }
 
-/** What closes the collection that all events are in, now entered; -1 where they stand one after another. */
+/** Enters the collection that encloses all events, and returns the code of its closing bracket. Returns -1 if there is none. */
 function openCollection(reader: EdnReader): number {
   reader.skip()
   const start = reader.pos
@@ -45,7 +45,7 @@ function openCollection(reader: EdnReader): number {
   return -1
 }
 
-/** The event that starts here; `null` at the end. */
+/** Reads the next event. Returns null at the end of the history. */
 function readEvent(reader: EdnReader, closer: number): RawEvent | null {
   const start = reader.pos
   if (reader.code() === closer) return null

@@ -1,4 +1,4 @@
-/** Events as Jepsen writes them in JSON: objects in one array, or one after another, usually one a line. */
+/** Reads Jepsen's JSON events: objects in one array, or in sequence, usually one per line. */
 import { isEventField } from '../../properties/history.ts'
 import type { Value } from '../../properties/index.ts'
 import { arrayItems, type JsonReader, jsonItems } from './json.ts'
@@ -9,7 +9,7 @@ export function jepsenJsonEvents(source: TextSource): Generator<RawEvent, void, 
   return jsonItems(source, 'event', readEvent)
 }
 
-/** The events of an array whose opening bracket has been read; reads the closing one too. */
+/** Yields the events of an array whose opening bracket has been consumed, and consumes the closing one. */
 export function arrayEvents(reader: JsonReader): Generator<RawEvent, void, undefined> {
   return arrayItems(reader, 'event', readEvent)
 }

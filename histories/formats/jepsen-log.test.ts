@@ -4,7 +4,7 @@ import { errorOf, readText, shortly } from '../testing/read-text.ts'
 const events = ['0\t:invoke\t:write\t1', '0\t:ok\t:write\t1', '1\t:invoke\t:read\tnil', '1\t:ok\t:read\t7']
 const read = ['0 invoke write 1', '0 ok write 1', '1 invoke read null', '1 ok read 7']
 
-describe('a log of Jepsen', () => {
+describe('a Jepsen log', () => {
   it.each([
     ['nothing', ''],
     ['the logger of Jepsen 0.1', 'INFO  jepsen.util - '],
@@ -20,19 +20,19 @@ describe('a log of Jepsen', () => {
     expect(shortly(readText(text.replaceAll('\t', '  '), { format: 'jepsen-log' }).history)).toEqual(read)
   })
 
-  it('counts the lines that hold no event, and tells the first', () => {
+  it('counts the lines without an event, and reports the first', () => {
     const text = `\nINFO  jepsen.core - Running test:\n {:name "x",\n  :type :ok :f :read}\n${events.join('\nWARN  node 3 :ok\n')}\n`
     const { history, setAside } = readText(text)
     expect(shortly(history)).toEqual(read)
     expect(setAside).toEqual({ lines: 6, first: { line: 2, text: 'INFO  jepsen.core - Running test:' } })
   })
 
-  it('has events behind output that was overwritten, and several in one line', () => {
+  it('may have events after carriage returns, and several on one line', () => {
     expect(shortly(readText(`\r 10%\r 20%\r${events.join('\r\n 30%\r')}\n`).history)).toEqual(read)
     expect(shortly(readText(`${events.join(' INFO  jepsen.util - ')}\n`).history)).toEqual(read)
   })
 
-  it('may be coloured, and call its processes by names', () => {
+  it('may have ANSI colours and named processes', () => {
     const coloured = events.map((event) => `\u001b[32mINFO  jepsen.util - ${event}\u001b[0m\n`).join('')
     expect(shortly(readText(coloured).history)).toEqual(read)
     const named = events.join('\n').replace(/^\d/gm, (process) => `client-${process}`)
@@ -52,7 +52,7 @@ describe('a log of Jepsen', () => {
     ['1\t:ok\t:read\t7 8', 'found 7 8, expected one value; put several into brackets, or a text into quotes'],
     ['client-1\t:ok\t:read\t7 8', 'found 7 8, expected one value'],
     ['1 :ok :read seven eight', 'found seven eight, expected one value'],
-  ])('is refused where an event is damaged, which would change the verdict: %s', (line, message) => {
+  ])('is rejected if an event is damaged: %s', (line, message) => {
     expect(errorOf(() => readText(`${events.slice(0, 3).join('\n')}\n${line}`))).toContain(message)
   })
 
@@ -62,22 +62,22 @@ describe('a log of Jepsen', () => {
     'WARN  node 3 :ok now',
     '{:type :ok :f :read}',
     'ok, read',
-  ])('has messages that are no damaged events: %s', (line) => {
+  ])('may contain a message that resembles an event: %s', (line) => {
     expect(readText(`${events.join(`\n${line}\n`)}\n`)).toMatchObject({ setAside: { lines: 3 } })
   })
 
-  it('has an error behind a value', () => {
+  it('may have an error after a value', () => {
     const errors = [':timeout', '"7 8"', '[:refused 7]', '{:code 7}']
     const text = errors.map((error) => `0 :invoke :write 1\n0 :fail :write 1 ${error}\n`).join('')
     expect(readText(text).history.filter(({ type, value }) => type === 'fail' && value === 1)).toHaveLength(errors.length)
   })
 
-  it('has no process in a number that a spreadsheet has changed', () => {
+  it('does not accept a process in exponent notation', () => {
     const changed = events.join('\n').replace(/^\d/gm, (process) => `${process}E+00`)
     expect(errorOf(() => readText(changed, { format: 'jepsen-log' }))).toContain('found no event in 4 lines')
   })
 
-  it('may hold an event in a value or an error, which is none', () => {
+  it('does not treat text inside a value as an event', () => {
     const text = '0 :invoke :write "1 :ok :read 2"\n0 :ok :write "1 :ok :read 2"\n:nemesis :info :start [:n1 :ok :up 0 :ok :x]\n'
     expect(shortly(readText(text).history)).toEqual(['0 invoke write "1 :ok :read 2"', '0 ok write "1 :ok :read 2"'])
   })
@@ -88,17 +88,17 @@ describe('a log of Jepsen', () => {
     ['in the operation', '1\t:ok\t:re'],
     ['in the type', '1\t:o'],
     ['in the value', '1\t:ok\t:read\t[7 8'],
-  ])('may be cut off %s: the line is set aside, and the operation has no end', (_, end) => {
+  ])('may be truncated %s: the line is set aside, and the operation stays open', (_, end) => {
     const { history, setAside } = readText(`${events.slice(0, 3).join('\n')}\n${end}`)
     expect(shortly(history)).toEqual(read.slice(0, 3))
     expect(setAside).toEqual({ lines: 1, first: { line: 4, text: end.trim() } })
   })
 
-  it('may leave out values that say nothing', () => {
+  it('may omit the values of operations that have none', () => {
     expect(shortly(readText('0 :invoke :acquire\n0 :ok :acquire\n0 :invoke :release\n0 :ok :release').history)).toHaveLength(4)
   })
 
-  it('without a single event is refused', () => {
+  it('is rejected if it has no event', () => {
     expect(errorOf(() => readText('INFO  jepsen.core - ready\nbye\n', { format: 'jepsen-log' }))).toBe(
       'history-syntax h:1:1: found no event in 2 lines, expected lines such as INFO  jepsen.util - 0 :invoke :write 1',
     )
@@ -109,7 +109,7 @@ describe('a log of Jepsen', () => {
     ['transactions that are called reads', '0 :invoke :write 1\n0 :ok :write 1\n0 :invoke :read [[:r 1 nil]]'],
     ['a set', '0 :invoke :add 1'],
     ['a queue', '0 :invoke :enqueue 1'],
-  ])('is not taken for one of registers where it is of %s', (_, text) => {
+  ])('is not detected as a register history if it contains %s', (_, text) => {
     expect(readText(`${text}\n`)).toMatchObject({ format: 'jepsen-log', model: null })
   })
 })

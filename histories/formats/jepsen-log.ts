@@ -1,6 +1,6 @@
 /**
- * Events in the log of a Jepsen run, such as `INFO  jepsen.util - 3\t:invoke\t:write\t4`, and in its history.txt. An event is
- * recognized by its process, type and operation: what stands before them differs between versions of Jepsen.
+ * Reads events from a Jepsen log or history.txt, such as `INFO  jepsen.util - 3\t:invoke\t:write\t4`. An event is recognized by its
+ * process, type and operation, because the prefix differs between versions of Jepsen.
  */
 import { stripVTControlCharacters } from 'node:util'
 import { isHistoryError } from '../../core/history-error.ts'
@@ -11,17 +11,17 @@ import { noteOther, type RawEvent, rawEvent } from './raw-event.ts'
 import { quoted, TextSource } from './text-source.ts'
 
 /**
- * Process, type and operation, and the space before the value. Between tabs, as Jepsen writes them, an unknown type is an error and not part
- * of a message. `:type` is no process: maps in messages begin with it.
+ * Matches the process, type and operation of an event, and the space before its value. Between tabs, as Jepsen writes events, an unknown
+ * type matches too, so that it is reported as an error. `:type` is excluded as a process, because maps in log messages start with it.
  */
 const eventHead =
   /((?<![\w:.+[-])-?\d+|(?<!\S):(?!type\b)[\w.-]+|(?<!\S)(?=[\w.@-]*[a-z])[\w.@-]+(?=\t:\w+\t:|[ \t]+:(?:invoke|ok|fail|info)[ \t]+:))[ \t]+:(invoke|ok|fail|info|(?<=\t:)\w+(?=\t))[ \t]+:([^\s,]+)(?![^ \t])[ \t]*/g
 
-/** What may be meant as a type and an operation; one of them at least is a keyword. */
+/** Loosely matches a type and an operation, at least one of them a keyword, to detect damaged events. */
 const typeAndOperation =
   /(?<!\S)(?:(?::[ \t]*(?:[iI][nN][vV]|[oO][kK]|[fF][aA][iI][lL]|[iI][nN][fF][oO])\w*)[ \t]+:?|(?:invoke|ok|fail|info)[ \t]+:)([^\s:,]+)(?!\S)/g
 
-/** Behind a value: another one, and not the error that may follow. */
+/** Matches a second value after the first, as opposed to a trailing error. */
 const anotherValue = /^[ \t]+(?:-?\d[\d.]*|nil|true|false)(?!\S)/
 const severalWords = /^(?!(?:nil|true|false)\b)[a-zA-Z][\w.-]*[ \t]+[\w-]/
 
@@ -29,7 +29,7 @@ export function isLogEvent(line: string): boolean {
   return stripVTControlCharacters(line).search(eventHead) >= 0
 }
 
-/** The model of a log by its first events: that of most of Jepsen's logs, or `null` if they are of another workload. */
+/** Returns `cas-register` if the first events are those of a register and include an update, otherwise null. */
 export function modelOfLog(head: string): string | null {
   const operations = [...head.matchAll(eventHead)].filter(([, process]) => !process?.startsWith(':'))
   const isRegister = operations.every(
@@ -53,9 +53,9 @@ export function* jepsenLogEvents(source: TextSource): Generator<RawEvent, void, 
 
 class LogReader {
   readonly #source: TextSource
-  /** Some event before this one has no value. Jepsen writes all of them, also nil. */
+  /** Whether an earlier event had no value. Jepsen itself always writes one, even nil. */
   #omitsValues = false
-  /** Processes whose last call has the value nil, so that its return has what it read. */
+  /** The processes whose last call had the value nil, so that the completion must carry a result. */
   readonly #reading = new Set<Value>()
   readonly #operations = new Set<string | undefined>()
 
@@ -63,7 +63,7 @@ class LogReader {
     this.#source = source
   }
 
-  /** The events of a line, usually one; `isWhole` is false if there is none, or the line was cut off. */
+  /** Parses the events of a line, usually one. `isWhole` is false if there is none, or the line is truncated. */
   read(coloured: string): { readonly events: readonly RawEvent[]; readonly isWhole: boolean } {
     const line = coloured.includes('\u001b') ? stripVTControlCharacters(coloured) : coloured
     const events: RawEvent[] = []
@@ -84,7 +84,7 @@ class LogReader {
     return { events, isWhole: events.length > 0 }
   }
 
-  /** A line is a damaged event, and no message, where a type stands before an operation that others have. */
+  /** Rejects a line in which something like a type precedes a known operation: it is a damaged event, not a log message. */
   #requireNoEvent(line: string): void {
     for (const { 0: found, 1: f, index } of line.matchAll(typeAndOperation))
       if (this.#operations.has(f))
@@ -95,7 +95,7 @@ class LogReader {
         )
   }
 
-  /** Returns the offset behind the value; `null` if the line was cut off before its end. */
+  /** Sets the event's value, and returns the offset after it. Returns null if the line is truncated. */
   #readValue(event: RawEvent, line: string, start: number): number | null {
     const { process, type } = event
     const text = line.slice(start)
@@ -110,7 +110,7 @@ class LogReader {
       event.value = text === 'nil' ? null : Number(text)
       return line.length
     }
-    // An error may follow the value. What the nemesis says is not always EDN, and stays text.
+    // An error may follow the value. A nemesis value that is not valid EDN stays text.
     const reader = new EdnReader(TextSource.part(text, this.#source.file, event.line, start + 1))
     try {
       event.value = reader.element(() => reader.value())

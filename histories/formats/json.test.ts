@@ -17,7 +17,7 @@ describe('the JSON reader', () => {
     })
   })
 
-  it('reads what JSON.parse reads, and refuses what it refuses', () => {
+  it('accepts and rejects the same texts as JSON.parse', () => {
     const fail = (): never => {
       throw new Error('refused')
     }
@@ -40,7 +40,7 @@ describe('the JSON reader', () => {
     )
   })
 
-  it('finds the end of a value whatever follows and whatever the chunks', () => {
+  it('finds the end of a value for any following text and any chunk size', () => {
     fc.assert(
       fc.property(fc.json(), fc.constantFrom(',', ']', ' ', '\n{', '}'), fc.integer({ min: 1, max: 7 }), (text, next, size) => {
         fc.pre(!longInteger.test(text))
@@ -54,7 +54,7 @@ describe('the JSON reader', () => {
     )
   })
 
-  it('refuses a key that is there twice in one object, of which JSON.parse keeps the last value', () => {
+  it('rejects a duplicate key, which JSON.parse accepts', () => {
     const errorIn = (text: string): string => errorOf(() => read(text))
     expect(errorIn('{"a": 1, "b": {"a": 2}, "a": 3}')).toContain('found a twice in one object; remove one')
     expect(errorIn('[1, {"type": "ok", "type": "fail"}]')).toContain('found type twice in one object')
@@ -75,7 +75,7 @@ describe('the JSON reader', () => {
     ['[nul]', 'h:1:2: found nul, expected a value'],
     ['', 'h:1:1: the file ends, expected a value; it may be truncated'],
     ['['.repeat(600), 'h:1:513: found values nested more than 512 levels deep, expected plain data'],
-  ])('refuses %j', (text, message) => {
+  ])('rejects %j', (text, message) => {
     expect(errorOf(() => read(text))).toBe(`history-syntax ${message}`)
   })
 })

@@ -1,6 +1,6 @@
 /**
- * Reads JSON one value at a time: a scanner finds the end of the value, JSON.parse reads its text. A reader of our own
- * takes over where that would lose digits of an integer, and where the text is wrong, to say at which place.
+ * Reads JSON one value at a time. A scanner finds the end of each value, and `JSON.parse` parses it. A slower parser takes over for large
+ * integers, which `JSON.parse` would round, and for malformed text, to locate the error.
  */
 import type { Value } from '../../properties/index.ts'
 import { nestingMax } from './edn.ts'
@@ -11,7 +11,7 @@ const backslash = 92
 
 export class JsonReader {
   readonly source: TextSource
-  /** Of the value whose end was found last: how many objects it has, and how many keys these have in all. */
+  /** The numbers of objects and keys in the most recently scanned value, used to detect duplicate keys. */
   #objects = 0
   #keys = 0
 
@@ -19,7 +19,7 @@ export class JsonReader {
     this.source = source
   }
 
-  /** The code of the next character behind whitespace; -1 at the end of the file. */
+  /** Skips whitespace, and returns the code of the next character, or -1 at the end of the file. */
   code(): number {
     const { source } = this
     for (;;) {
@@ -33,14 +33,14 @@ export class JsonReader {
     }
   }
 
-  /** Moves past the next character if it is this one. */
+  /** Consumes the next character if it matches, and returns whether it did. */
   take(character: string): boolean {
     if (this.code() !== character.charCodeAt(0)) return false
     this.source.at++
     return true
   }
 
-  /** Reads the value that stands here, whole. */
+  /** Reads the next complete value. */
   value(): Value {
     if (this.code() < 0) this.unexpected('a value')
     const length = Math.max(1, this.#length())
@@ -51,7 +51,7 @@ export class JsonReader {
     return value
   }
 
-  /** @throws HistoryError that says what stands here and what should */
+  /** @throws HistoryError that names the token at the current position and the expected one */
   unexpected(expected: string): never {
     if (this.code() < 0) this.source.fail(this.source.at, `the file ends, expected ${expected}; it may be truncated`)
     const found = /^(?:[\w.+-]+|.)/s.exec(this.source.text.slice(this.source.at, this.source.at + 60))?.[0] ?? ''
@@ -61,10 +61,10 @@ export class JsonReader {
   #parse(text: string): Value {
     try {
       const value = JSON.parse(text) as Value
-      // Of a key that is there twice, JSON.parse keeps the last value only.
+      // JSON.parse silently drops duplicate keys, so compare the key counts.
       if (this.#objects === 0 || keysIn(value, this.#objects === 1) === this.#keys) return value
     } catch {
-      // The other reader says what is wrong.
+      // The exact parser reports the location of the error.
     }
     return this.#exact(text)
   }
@@ -74,7 +74,7 @@ export class JsonReader {
     return parseJson(text, (offset, message) => source.fail(source.at + offset, message))
   }
 
-  /** How long the value is that starts here; malformed text is cut where that shows. */
+  /** Returns the length of the next value. For malformed text, the length extends to the point at which the error is evident. */
   #length(): number {
     const { source } = this
     let depth = 0
@@ -104,7 +104,8 @@ export class JsonReader {
           case 91:
           case 123:
             if (code === 123) this.#objects++
-            // Something opens where nothing can: what stands before has lost its end, and the rest of the file is not part of it.
+            // A bracket in an impossible position means that the previous value is unterminated. Stop, or the rest of the file would be
+            // buffered.
             if (++depth > nestingMax || (offset > at && !mayOpen(text, offset))) return offset + 1 - at
             break
           case 93:
@@ -120,7 +121,7 @@ export class JsonReader {
         }
         length = offset + 1 - at
       }
-      // A string that the window cuts is scanned again, from its start.
+      // The buffer ended inside the value: read more text and resume.
       if (source.ended) return text.length - at
       source.fill()
     }
@@ -128,8 +129,8 @@ export class JsonReader {
 }
 
 /**
- * What is in a file: items in one array, or one after another.
- * @param what errors call an item
+ * Yields the items of a file that holds one JSON array, or a sequence of JSON values.
+ * @param what the noun for an item in error messages
  */
 export function* jsonItems<T>(source: TextSource, what: string, read: (reader: JsonReader) => T): Generator<T, void, undefined> {
   const reader = new JsonReader(source)
@@ -141,7 +142,7 @@ export function* jsonItems<T>(source: TextSource, what: string, read: (reader: J
   while (reader.code() >= 0) yield read(reader)
 }
 
-/** The items of an array whose opening bracket has been read; reads the closing one too. */
+/** Yields the items of an array whose opening bracket has been consumed, and consumes the closing one. */
 export function* arrayItems<T>(reader: JsonReader, what: string, read: (reader: JsonReader) => T): Generator<T, void, undefined> {
   if (reader.take(']')) return
   for (;;) {
@@ -151,7 +152,7 @@ export function* arrayItems<T>(reader: JsonReader, what: string, read: (reader: 
   }
 }
 
-/** How many keys all objects in a value have. */
+/** Counts the keys of all objects in a value. If it contains only one object, the members of that object are not searched. */
 function keysIn(value: Value, isAlone: boolean): number {
   if (typeof value !== 'object' || value === null) return 0
   const members = Object.values(value)
@@ -159,7 +160,7 @@ function keysIn(value: Value, isAlone: boolean): number {
   return isAlone && own > 0 ? own : members.reduce<number>((sum, member) => sum + keysIn(member as Value, isAlone), own)
 }
 
-/** Whether the last character before an opening bracket is one that it can follow. */
+/** Whether an opening bracket is valid after the preceding non-space character. */
 function mayOpen(text: string, offset: number): boolean {
   for (let at = offset - 1; at >= 0; at--) {
     const code = text.charCodeAt(at)
@@ -169,8 +170,8 @@ function mayOpen(text: string, offset: number): boolean {
 }
 
 /**
- * Reads one JSON value with every digit of its integers: those beyond 2^53 become bigints.
- * @param fail is told the offset of what is wrong
+ * Parses one JSON value exactly: integers beyond 2^53 become bigints.
+ * @param fail called with the offset of a syntax error
  */
 export function parseJson(text: string, fail: (offset: number, message: string) => never): Value {
   const token = /[ \t\r\n]*(?:([{}[\],:])|("[^"\\]*(?:\\.[^"\\]*)*")|([^\s{}[\],:"]+)|$|)/sy
@@ -254,7 +255,7 @@ export function parseJson(text: string, fail: (offset: number, message: string) 
   }
 }
 
-/** A number or a word of JSON; `null` where it is neither. */
+/** Parses a number, `true`, `false` or `null`. Returns null for any other token. */
 function scalar(text: string): { readonly value: Value } | null {
   if (/^-?(?:0|[1-9]\d*)$/.test(text)) {
     const value = Number(text)
@@ -262,7 +263,7 @@ function scalar(text: string): { readonly value: Value } | null {
   }
   try {
     const value = JSON.parse(text) as Value
-    // `1e999` is JSON, but no number is as large.
+    // `1e999` is valid JSON, but overflows a double.
     return typeof value === 'number' && !Number.isFinite(value) ? null : { value }
   } catch {
     return null

@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest'
 import { operations } from '../../properties/index.ts'
 import { readText, shortly } from '../testing/read-text.ts'
 
-describe('a history of LiMo', () => {
-  it('leaves a call pending that a second one of its thread overtakes', () => {
+describe('the LiMo reader', () => {
+  it('leaves a call pending if its thread makes a second call', () => {
     const { history } = readText(
       '# @object atomic-queue\n[7] call add(1)\n[7] call add(2)\n[7] return\n[7] call remove\n[7] call remove\n[7] return 2\n',
     )
@@ -18,7 +18,7 @@ describe('a history of LiMo', () => {
     expect(operations(history).map(({ completion }) => completion !== null)).toEqual([false, true, false, true])
   })
 
-  it('calls operations by our names, as their object has them', () => {
+  it('translates method names according to the object', () => {
     const of = (object: string, ...calls: string[]): string[] =>
       shortly(readText(`# @object ${object}\n${calls.map((call, i) => `[${i}] call ${call}\n`).join('')}`).history)
     expect(of('atomic-queue', 'enq 1', 'deq()')).toEqual(['0 invoke enqueue 1', '1 invoke dequeue null'])
@@ -31,12 +31,12 @@ describe('a history of LiMo', () => {
     expect(of('atomic-map', 'put(1, a)')).toEqual(['0 invoke put [1,"a"]'])
   })
 
-  it('takes out what the call of a removal names, where its return names nothing', () => {
+  it('uses the argument of a removal as its result if the return has none', () => {
     const { history } = readText('# @object atomic-stack\n[1] call pop(c)\n[1] return\n[1] call pop(a)\n[1] return b\n')
     expect(shortly(history)).toEqual(['1 invoke pop null', '1 ok pop "c"', '1 invoke pop null', '1 ok pop "b"'])
   })
 
-  it('may be cut off before what a removal took out: then it has not returned', () => {
+  it('leaves a removal pending if the file is truncated before its result', () => {
     const text = '# @object atomic-stack\n[1] call push(1)\n[1] return\n[2] call pop\n[2] return'
     expect(readText(text).history).toHaveLength(3)
     expect(readText(text).setAside).toEqual({ lines: 1, first: { line: 5, text: '[2] return' } })
@@ -44,7 +44,7 @@ describe('a history of LiMo', () => {
     expect(readText('[1] call push(1)\n[1] return')).toMatchObject({ history: { length: 2 }, setAside: null })
   })
 
-  it('says empty, nothing and truth as null and booleans', () => {
+  it('reads empty and missing results as null, and true as a boolean', () => {
     const { history, model } = readText('[a] call remove(1)\n[a] return true\n[a] call pop\n[a] return empty\n[a] call pop\n[a] return\n')
     expect(shortly(history.filter(({ type }) => type === 'ok'))).toEqual(['a ok remove true', 'a ok pop null', 'a ok pop null'])
     expect(model).toBeNull()

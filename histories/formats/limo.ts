@@ -1,6 +1,6 @@
 /**
- * Events as LiMo reads them: `[thread] call push(1)`, `[thread] return 1`. A call that a second one of its thread overtakes
- * is pending forever, so that second one is a process of its own: `3'2` is thread 3 for the second time.
+ * Reads LiMo's format: `[thread] call push(1)` and `[thread] return 1`. If a thread calls again before returning, the first call stays
+ * pending forever and the thread continues as a new process: `3'2` is the second process of thread 3.
  * Source: the histories published with "Efficient Linearizability Monitoring" (Abdulla et al., PLDI 2025).
  */
 import { equal } from '../../core/value.ts'
@@ -17,7 +17,7 @@ interface Thread {
   readonly process: number | string
   readonly calls: number
   readonly open: boolean
-  /** What the open call is going to take out; `undefined` if only its return says so, `null` if it takes nothing out. */
+  /** The result announced by the open call: `undefined` for a removal without an argument, and null if the call is not a removal. */
   readonly taken: Value | undefined
 }
 
@@ -28,7 +28,7 @@ export function isLimoEvent(line: string): boolean {
 }
 
 export function* limoEvents(source: TextSource, model: string | null, notes: ReadNotes): Generator<RawEvent, void, undefined> {
-  /** Threads with an open call, and those that have left one pending. */
+  /** The threads that have an open call, or have left one pending. */
   const threads = new Map<string, Thread>()
   for (let line = source.nextLine(), number = source.lineNumber; line !== null; line = source.nextLine(), number++) {
     const match = eventLine.exec(line)
@@ -49,10 +49,10 @@ export function* limoEvents(source: TextSource, model: string | null, notes: Rea
       event.type = 'invoke'
       event.f = operationOfMethod(method, model)
       const given = argument((inParentheses ?? bare).trim())
-      // Some of these files say with the call of a removal what it is going to take.
+      // Some files give the result of a removal as the argument of its call.
       const taken = removals.has(event.f) ? (given ?? undefined) : null
       event.process = called(threads, thread, taken)
-      // A method without an argument may need one.
+      // A missing argument stays undefined, so that it is reported if the operation needs one.
       event.value = taken !== null ? null : (given ?? undefined)
     } else if (rest === '' && source.isCutOff && threads.has(thread) && threads.get(thread)?.taken === undefined) {
       source.setAside(line)

@@ -10,7 +10,7 @@ function tableOf(text: string): TransactionTable {
   return readTransactions([Buffer.from(text)], { file: 'h' }).table
 }
 
-/** Such as `1 committed r 2=0, w 3=4`. */
+/** Summarizes each transaction, as in `1 committed r 2=0, w 3=4`. */
 function shortly(table: TransactionTable): string[] {
   return Array.from({ length: table.count }, (_, t) => {
     const { process, status, steps } = transactionOf(table, t)
@@ -18,8 +18,8 @@ function shortly(table: TransactionTable): string[] {
   })
 }
 
-describe('a history of Plume', () => {
-  it('has a transaction for each number in each session', () => {
+describe('the Plume reader', () => {
+  it('groups steps by session and transaction number', () => {
     expect(shortly(tableOf('w(1,10,0,0)\nw(2,20,0,0)\nr(1,10,1,0)\nw(1,11,1,1)\nr(1,11,0,1)\n'))).toEqual([
       '1 committed r 1=10',
       '0 committed w 1=10, w 2=20',
@@ -33,13 +33,13 @@ describe('a history of Plume', () => {
     expect(line).toBe('18446744073709551614 committed w 18446744073709551615=9223372036854775807')
   })
 
-  it('reads 0 as what was there before, unless something writes it', () => {
+  it('treats a read of 0 as the initial version unless a transaction writes 0', () => {
     const table = tableOf('r(1,0,0,0)\nr(2,0,0,0)\nw(2,0,1,0)\nr(3,0,1,0)\nw(3,7,1,0)\n')
     expect(Array.from(table.version)).toEqual([initialVersion, 0, 0, initialVersion, 1])
     expect(Array.from(table.versions.transaction)).toEqual([1, 1])
   })
 
-  it('has the transactions of each session in the order of the file, however its sessions are mixed', () => {
+  it('preserves the order within each session when sessions are interleaved', () => {
     const step = fc.record({ session: fc.nat({ max: 3 }), next: fc.boolean(), isWrite: fc.boolean(), key: fc.nat({ max: 3 }) })
     fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
@@ -52,7 +52,7 @@ describe('a history of Plume', () => {
             own.push([])
           }
           ;(own.at(-1) as string[]).push(keyOf([isWrite ? 'write' : 'read', key, value + 1]))
-          // Numbers that rise and fall.
+          // Transaction numbers need not be monotonic.
           const number = (numbers[session] as number) % 2 === 0 ? numbers[session] : 1000 - (numbers[session] as number)
           return `${isWrite ? 'w' : 'r'}(${key},${value + 1},${session},${number})\n`
         })
@@ -72,7 +72,7 @@ describe('a history of Plume', () => {
     )
   })
 
-  it('says the same with spaces between its numbers as without, of any size and spelling', () => {
+  it('parses numbers identically with and without spaces', () => {
     const number = fc.oneof(
       fc.nat({ max: 3 }).map(String),
       fc.constantFrom('-1', '007', '999999999999999', '1000000000000000', '9007199254740993'),
@@ -100,13 +100,13 @@ describe('a history of Plume', () => {
     ['r(1,2,3,4)\n  w(1,x,3,4)', '2:3', 'found w(1,x,3,4), expected a line such as r(1,2,3,4): a read or'],
     ['r(1,2,3,4)\nw(1,2,3', '2:1', 'found w(1,2,3, expected a line such as r(1,2,3,4): a read or'],
     ['r(1,2,3,4)\nr(1,2,3,4)x', '2:1', 'found r(1,2,3,4)x, expected a line such as r(1,2,3,4): a read or'],
-  ])('is refused at what is no step: %j', (text, place, message) => {
+  ])('rejects a malformed step: %j', (text, place, message) => {
     const error = errorOf(() => readTransactions([Buffer.from(text)], { file: 'h', format: 'plume' }))
     expect(error).toContain(`history-syntax h:${place}: ${message}`)
     expect(error).not.toContain('\n')
   })
 
-  it('is refused where a transaction goes on after another of its session', () => {
+  it('rejects a transaction that resumes after another of its session', () => {
     expect(errorOf(() => tableOf('r(1,2,3,4)\nr(1,2,3,5)\nr(1,2,9,4)\n r(1,2,3,4)\n'))).toBe(
       "history-events h:4:2: found another step of transaction 4 of session 3, after steps of the session's transaction 5; a session's transactions come one after another, so put their steps together",
     )

@@ -1,8 +1,8 @@
 /**
- * Transactions of registers as the tools of Plume, IsoVista and PolySI write them: a step a line, `r(key,value,session,transaction)`.
- * A transaction has the number that its session gives it; another session may reuse it. The number -1 marks an aborted step.
- * There are no times: only the transactions of one session are ordered. Source: the histories published with "PolySI" (Huang et al., VLDB 2023) and
- * "Plume" (Liu et al., OOPSLA 2024).
+ * Reads register transactions in the format of Plume, IsoVista and PolySI: one step per line, `r(key,value,session,transaction)`.
+ * Transaction numbers are local to their session, and -1 marks an aborted step. There are no times, so only the transactions of one session
+ * are ordered.
+ * Source: the histories published with "PolySI" (Huang et al., VLDB 2023) and "Plume" (Liu et al., OOPSLA 2024).
  */
 import type { Value } from '../../properties/index.ts'
 import { abortedEvents, committedEvents, type RegisterStep } from '../reading/transaction-events.ts'
@@ -12,7 +12,7 @@ import { quoted, type TextSource } from './text-source.ts'
 
 const stepLine = /^\s*([rw])\(\s*(-?\d+)\s*,\s*(-?\d+)\s*,\s*(-?\d+)\s*,\s*(-?\d+)\s*\)\s*$/
 
-/** The numbers of a step. */
+/** The four fields of a step. */
 type Numbers = [key: Value, value: Value, session: number | string, transaction: number | string]
 
 interface Session {
@@ -22,7 +22,7 @@ interface Session {
   steps: RegisterStep[]
   line: number
   column: number
-  /** The numbers of its transactions, that one's included. */
+  /** The transaction numbers seen in this session, including the current one. */
   readonly known: Set<number | string>
 }
 
@@ -48,7 +48,7 @@ export function* plumeEvents(source: TextSource): Generator<RawEvent, void, unde
     }
     const [key, value, name, transaction] = numbers
     if (transaction === '-1') {
-      // The format does not say which aborted steps belong together, and an aborted read constrains nothing.
+      // Aborted steps cannot be grouped into transactions, and an aborted read constrains nothing.
       if (f === 'w') yield* abortedEvents(processOf(name), [f, key, value], number, columnOf(line))
       continue
     }
@@ -82,10 +82,12 @@ const comma = 44
 const closed = 41
 const zero = 48
 
-/** More digits may be more than a number can hold. */
+/** A number with more digits may not be exact as a double. */
 const digitsMax = 15
 
-/** What a line without spaces and large numbers says, which nearly all are: `r` or `w`, with its numbers; else null. */
+/**
+ * The fast path, for lines without spaces, signs or large numbers. Fills `numbers` and returns the step's type, or null for other lines.
+ */
 function plainStep(line: string, numbers: Numbers): 'r' | 'w' | null {
   const f = line.charCodeAt(0) === 114 ? 'r' : line.charCodeAt(0) === 119 ? 'w' : null
   if (f === null || line.charCodeAt(1) !== opened) return null
@@ -106,7 +108,7 @@ function plainStep(line: string, numbers: Numbers): 'r' | 'w' | null {
   return at === line.length ? f : null
 }
 
-/** The same of any line; what is a number for `plainStep` is one here. */
+/** The general path. It must produce the same values as `parseSimpleStep` for lines that both accept. */
 function anyStep(line: string, numbers: Numbers): 'r' | 'w' | null {
   const match = stepLine.exec(line)
   if (match === null) return null
@@ -118,7 +120,7 @@ function anyStep(line: string, numbers: Numbers): 'r' | 'w' | null {
   return f as 'r' | 'w'
 }
 
-/** Names are told apart by all of their characters. */
+/** Parses a session or transaction ID. It stays text unless it is a small canonical number, so that distinct spellings stay distinct. */
 function nameOf(text: string): number | string {
   return /^(?:0|[1-9]\d*)$/.test(text) && text.length <= digitsMax ? Number(text) : text
 }

@@ -4,8 +4,8 @@ import { effort } from '../../core/testing/effort.ts'
 import { operations } from '../../properties/index.ts'
 import { errorOf, readText, shortly } from '../testing/read-text.ts'
 
-describe('a history of PolyLin', () => {
-  it('has intervals that touch overlap, unless ties are sequential', () => {
+describe('the PolyLin reader', () => {
+  it('treats touching intervals as concurrent unless ties are sequential', () => {
     const text = '# stack\npush 1 0 5\npop 1 5 6\npush 2 6 6\n'
     expect(shortly(readText(text).history)).toEqual([
       '0 invoke push 1',
@@ -25,7 +25,7 @@ describe('a history of PolyLin', () => {
     ])
   })
 
-  it('keeps the real-time order of its intervals, one open operation a lane', () => {
+  it('preserves the real-time order of intervals, with one open operation per lane', () => {
     const interval = fc.tuple(fc.nat({ max: 12 }), fc.nat({ max: 6 })).map(([start, length]) => ({ start, end: start + length }))
     fc.assert(
       fc.property(
@@ -57,7 +57,7 @@ describe('a history of PolyLin', () => {
     )
   })
 
-  it('has what a set answers before its times', () => {
+  it('reads the result of a set operation before its times', () => {
     expect(shortly(readText('# set\ninsert 7 1 0 1\nremove 7 0 2 3\ncontains 7 true 4 5\n').history)).toEqual([
       '0 invoke insert 7',
       '0 ok insert true',
@@ -71,7 +71,7 @@ describe('a history of PolyLin', () => {
     )
   })
 
-  it('has operations of deques and priority queues, which say -1 where they are empty', () => {
+  it('reads deque and priority queue operations, with -1 for empty', () => {
     const { history, model } = readText('# deque\npush_front 1 0 1\npeek_back 1 2 3\npop_front 1 4 5\npop_back -1 6 7')
     expect(model).toBe('deque')
     expect(shortly(history).filter((_, i) => i % 2)).toEqual([
@@ -92,7 +92,7 @@ describe('a history of PolyLin', () => {
     ])
   })
 
-  it('has times of any size', () => {
+  it('orders times beyond 2^53 exactly', () => {
     const { history } = readText('# queue\nenq 2 9007199254740993 9007199254740994\nenq 1 9007199254740990 9007199254740992\n')
     expect(shortly(history)).toEqual(['0 invoke enqueue 1', '0 ok enqueue null', '0 invoke enqueue 2', '0 ok enqueue null'])
   })

@@ -1,7 +1,7 @@
 /**
- * Events from intervals: `method value start end` a line, under a line that names the object, as PolyLin reads them. All
- * operations are complete; -1 as a result says that the object was empty. Each operation runs in the lowest lane that is
- * free, which is its process. Source: the tests of PolyLin (Lee and Mathur, OOPSLA 2025).
+ * Reads PolyLin's format: a header that names the object, then one `method value start end` per line. All operations are complete, and the
+ * result -1 means that the object was empty. Each operation is assigned the lowest free lane as its process.
+ * Source: the tests of PolyLin (Lee and Mathur, OOPSLA 2025).
  */
 import type { Value } from '../../properties/index.ts'
 import { operationOfMethod, scalarOf } from './container-names.ts'
@@ -9,7 +9,7 @@ import { type RawEvent, rawEvent } from './raw-event.ts'
 import type { ReadNotes } from './read-notes.ts'
 import { quoted, type TextSource } from './text-source.ts'
 
-/** Whether two operations that touch at one point of time overlap, as in closed intervals, or follow one another. */
+/** Whether two operations are concurrent or sequential if one ends at the time when the other begins. */
 export type Ties = 'concurrent' | 'sequential'
 
 interface Interval {
@@ -24,7 +24,7 @@ interface Interval {
 
 interface Edge {
   readonly time: number | bigint
-  /** What comes first at one point of time. */
+  /** Orders endpoints with equal times; lower phases come first. */
   readonly phase: number
   readonly interval: Interval
   readonly type: 'invoke' | 'ok'
@@ -43,7 +43,7 @@ export function* polylinEvents(
   notes: ReadNotes,
 ): Generator<RawEvent, void, undefined> {
   const edges = resolveMinusOne(readIntervals(source, model), source, notes).flatMap((interval) => edgesOf(interval, ties))
-  // The sort is stable: what happens at once stays in the order of the file.
+  // The sort is stable, so remaining ties keep the order of the file.
   edges.sort((a, b) => (a.time < b.time ? -1 : a.time > b.time ? 1 : a.phase - b.phase))
   const busy: boolean[] = []
   for (const { interval, type } of edges) {

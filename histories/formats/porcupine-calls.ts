@@ -18,13 +18,13 @@ import type { ReadNotes } from './read-notes.ts'
 
 export type Fields = { readonly [name: string]: Value }
 
-/** An operation as its file gives it. */
+/** One operation of the file, before its input and output are interpreted. */
 export interface PorcupineRecord {
   readonly input: Value
   readonly output: Value
   /** Fields such as `Error` that stand beside `Input` and `Output`. */
   readonly outcomeFields: readonly OutcomeField[]
-  /** As `file:line`. */
+  /** The source location, as `file:line`. */
   readonly place: string
   readonly refuse: (message: string) => never
 }
@@ -215,7 +215,7 @@ class OutputReader {
     return { result: unwrapValue({ ...rest }), fields }
   }
 
-  /** For operations other than those of a map or a queue, where a status or a flag may be the result itself. */
+  /** Whether a field reports the outcome of an operation that is not a lookup or a map update. There, a flag may be the result itself. */
   #isOutcomeOf(signal: OutcomeField['signal'], name: string): boolean {
     if (this.#notes.context.hasCustomSpec) return false
     const isResultFlag = classifyField(name, false) === 'negative' || isPresenceFlag({ name })

@@ -5,8 +5,8 @@ import { errorOf, readText, shortly } from '../testing/read-text.ts'
 const operation = (ClientId: number, Input: Value, Call: number, Output: Value, Return?: number): string =>
   JSON.stringify({ ClientId, Input, Call, Output, ...(Return === undefined ? {} : { Return }) })
 
-describe('operations of Porcupine', () => {
-  it('are read from an array and one after another, with the names and numbers of their operations', () => {
+describe('Porcupine operations', () => {
+  it('are read from an array or a sequence, with named or numbered operations', () => {
     const operations = [
       operation(0, { Op: 1, Key: 'x', Value: 'a' }, 0, { Value: '', Err: 'OK' }, 10),
       operation(1, { op: 'Get', key: 'x' }, 5, 'a', 20),
@@ -31,7 +31,7 @@ describe('operations of Porcupine', () => {
     }
   })
 
-  it('of one client that overlap, and those after an unknown outcome, are of several processes', () => {
+  it('get a new process if they overlap within a client or follow an indeterminate one', () => {
     const text = [
       operation(3, { op: 'write', value: 1 }, 0, { error: 'timeout' }, 5),
       operation(3, { op: 'write', value: 2 }, 6, null, 9),
@@ -59,12 +59,12 @@ describe('operations of Porcupine', () => {
     ['{"Input":{"Op":1,"Key":"x","Version":1},"Call":0,"Return":1}', 'expected only Op, Key and Value where Op is a number'],
     ['[{"Input":{"op":"read"},"Call":0,"Return":1}\n{"Input":{}}]', 'h:2:1: found {, expected ] or , and another operation'],
     ['{"Input":{"op":"read"},"Call":0,"Return":1}\n{"Input":{"op":"re', 'h:2:16: the string that starts here has no end'],
-  ])('%s is refused', (text, message) => {
+  ])('%s is rejected', (text, message) => {
     expect(errorOf(() => readText(text))).toContain(message)
   })
 })
 
-describe('what the robustness tests of etcd save', () => {
+describe("the output of etcd's robustness tests", () => {
   const request = (Type: string, fields: Value): Value => ({ Type, Txn: null, [`${Type[0]?.toUpperCase()}${Type.slice(1)}`]: fields })
   const put = { Type: 'put-operation', Put: { Key: 'k', Value: { Value: '16', Hash: 0 }, LeaseID: 0 }, Delete: { Key: '' } }
   const txn = (revision: number, KVs: Value = null): Value => ({
@@ -96,7 +96,7 @@ describe('what the robustness tests of etcd save', () => {
   it.each([
     ['holds', [written]],
     ['violated', [{ ...written, Value: { Value: '17' } }]],
-  ])('is a history of the specification etcd: %s', (verdict, seen) => {
+  ])('is checked against the etcd specification: %s', (verdict, seen) => {
     const { model, history: events, reading, setAside } = readText(history(seen))
     expect(model).toBe('etcd')
     expect(setAside).toMatchObject({ lines: 1, first: { line: 2 } })

@@ -1,9 +1,9 @@
-/** An event as its file gives it, before anything is checked but the syntax. */
+/** A parsed event, before any validation beyond syntax. */
 import type { Value } from '../../properties/index.ts'
 import { type Field, fieldMeant } from './field-names.ts'
 
 export interface RawEvent {
-  /** `undefined` where the file says nothing; so with the other fields. */
+  /** This and the following fields are `undefined` if the event lacks them. */
   process: Value | undefined
   type: Value | undefined
   f: Value | undefined
@@ -12,11 +12,11 @@ export interface RawEvent {
   key: Value | undefined
   /** The position of the event in the history, as Jepsen numbers them. */
   index: Value | undefined
-  /** What the event has under a name that probably means one of these fields. */
+  /** For each standard field, a field of this event whose name is probably a synonym or a typo of it. */
   misnamed: Partial<Record<Field, Misnamed>> | undefined
   /** See `HistoryEvent.observed`. */
   observed: boolean | undefined
-  /** The fields that events do not define. */
+  /** All non-standard fields, by name. */
   others: Map<string, Value> | undefined
   readonly line: number
   readonly column: number

@@ -8,7 +8,7 @@ import { describeIgnoredFields } from '../../properties/verify.ts'
 /** A part of a file with two plausible meanings. The history is checked under both, and gets a verdict only if they agree. */
 export interface Ambiguity {
   readonly id: string
-  /** Where it first occurs, as `file:line`. */
+  /** The location of its first occurrence, as `file:line`. */
   readonly place: string
   /** The two meanings, naming the field. */
   readonly question: string

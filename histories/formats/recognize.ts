@@ -1,4 +1,4 @@
-/** Tells the format of a history by how it begins, never by the name of its file; and what the file says that it is of. */
+/** Detects the format of a history, and the specification that it names, from the start of the text. The file name is never used. */
 import { HistoryError } from '../../core/history-error.ts'
 import { isAwditStep } from './awdit.ts'
 import { modelOfObject } from './container-names.ts'
@@ -11,16 +11,16 @@ import { isPorcupineJson, modelOfPorcupineJson } from './porcupine-json.ts'
 
 export interface Recognized {
   readonly format: FormatName
-  /** The name of a specification, such as `queue`; `null` where the file does not say. */
+  /** The name of a specification, such as `queue`; null if the file does not indicate one. */
   readonly model: string | null
-  /** Lines above the first event, where it is not the format that allows them: a title, comments. */
+  /** The number of leading lines, such as a title, to set aside before the format's reader starts. */
   readonly titleLines: number
 }
 
 /**
- * @param head how the file begins: whole lines, or all of it
- * @returns `null` where this does not tell
- * @throws HistoryError `history-syntax`, for what is not a history
+ * Detects the format and the model. Returns null if `head` is not enough to decide.
+ * @param head the start of the file: complete lines, or the whole text
+ * @throws HistoryError `history-syntax` if the file is a model trace
  */
 export function recognize(head: string, file: string): Recognized | null {
   const format = documentFormat(head, file)
@@ -28,13 +28,13 @@ export function recognize(head: string, file: string): Recognized | null {
   return found && { ...found, model: modelIn(head, found.format) }
 }
 
-/** For a file that says nothing that is known here. */
+/** Creates the error for a file that is empty or in an unknown format. */
 export function unrecognized(head: string, file: string): HistoryError {
   if (head.trim() === '') return refuse(file, `the file is empty, expected a history; the formats are ${listFormats()}`)
   return refuse(file, `unknown format; choose one with --format: ${listFormats()}`)
 }
 
-/** What the first lines of a file of this format say that it is a history of. */
+/** Returns the specification that the start of a file indicates, or null. */
 export function modelIn(head: string, format: FormatName): string | null {
   switch (format) {
     case 'porcupine-kv':
@@ -61,9 +61,9 @@ export function modelIn(head: string, format: FormatName): string | null {
 
 const polylinHeader = /^[ \t]*#[ \t]*([\w-]+)[ \t]*$/m
 
-/** The formats that are told by how they begin. */
+/** Detects the EDN and JSON formats by their first characters. */
 function documentFormat(head: string, file: string): FormatName | null {
-  // What is said before the first event: whitespace, comments of EDN, and tags of its records.
+  // Skip leading whitespace and EDN comments.
   const start = head.replace(/^(?:[\s,]+|;[^\n]*(?:\n|$))+/, '')
   if (/^\{\s*"/.test(start) || /^\[\s*\{\s*"[^"]*"\s*:/.test(start)) return jsonFormat(start, file)
   if (/^[[(]?[\s,]*(?:;[^\n]*\n[\s,]*)*(?:#[a-zA-Z][\w.*/-]*\s*)?\{\s*:/.test(start)) return ednFormat(start)
@@ -85,7 +85,7 @@ function ednFormat(start: string): FormatName {
   return /:key\s/.test(first) && /:f\s+:(?:get|put|append)\b/.test(first) ? 'porcupine-kv' : 'jepsen-edn'
 }
 
-/** The formats that have one event a line, and others under a title. In the log of a run, events may come after pages of messages. */
+/** Detects the line-based formats, and EDN or JSON below a title. In a log, pages of messages may precede the first event. */
 function lineFormat(head: string, file: string): Omit<Recognized, 'model'> | null {
   if (/^\s*#\s*@object\b/.test(head)) return { format: 'limo', titleLines: 0 }
   const lines = head.split('\n')
@@ -102,16 +102,16 @@ function lineFormat(head: string, file: string): Omit<Recognized, 'model'> | nul
     if (format === 'jepsen-log') return { format, titleLines: 0 }
     if (format !== null) {
       if (lines.some(isLogEvent)) return { format: 'jepsen-log', titleLines: 0 }
-      // What begins like an event is a damaged one, and no title.
+      // A line that starts like an event is a damaged event, not a title.
       const words = new Set(lines.slice(i).map(firstWord))
       const damaged = lines.slice(0, i).findIndex((above) => !/^\s*(?:[#;]|$)/.test(above) && words.has(firstWord(above)))
       return { format, titleLines: damaged === -1 ? i : damaged }
     }
-    // A title has words, and stands above all else. Anything else may be a damaged event.
+    // A title contains words and precedes all comments. Any other line may be a damaged event.
     if (hasComment || !/\p{L}{3}/u.test(line)) return lines.some(isLogEvent) ? { format: 'jepsen-log', titleLines: 0 } : null
     hasTitle = true
   }
-  // An object without operations.
+  // A PolyLin header without operations.
   return !hasTitle && polylinHeader.test(head) ? { format: 'polylin', titleLines: 0 } : null
 }
 
@@ -128,7 +128,7 @@ function formatOfEvent(line: string, file: string): FormatName | null {
   return documentEvent.test(line) ? documentFormat(line, file) : null
 }
 
-/** A line under a title that is, or begins, an event of EDN or JSON; messages in logs hold other data. */
+/** Matches the start of an EDN or JSON event, but not the other data in log messages. */
 const documentEvent = /[:"]type"?[\s:]+[:"](?:invoke|ok|fail|info)\b|^\[+[^\s,\]]+[\s,]+:(?:invoke|ok|fail|info)\s|^\{\s*"counterpoint"/
 
 function refuse(file: string, message: string): HistoryError {

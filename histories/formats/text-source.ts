@@ -1,47 +1,47 @@
 /**
- * The text of a file as it comes in: a window that holds what is not read yet, so that files of any size need the memory
- * of their largest element only. Knows the line and the column of everything in the window.
+ * Decodes a stream of bytes into a sliding window of unread text, and tracks lines and columns. Memory use is bounded by the largest
+ * element that a parser needs at once, not by the size of the file.
  */
 import { HistoryError } from '../../core/history-error.ts'
 import { type DecodedPiece, TextFileDecoder } from '../../io/text-file.ts'
 import type { HistoryErrorCode } from '../../properties/index.ts'
 
-/** Bytes decoded at once, so that a chunk of any size never becomes one string. */
+/** The most bytes that are decoded at once, so that a huge chunk never becomes one string. */
 const decodedAtOnce = 1 << 20
 
 /** Thrown by a parser that reaches the end of the window before the end of the file; see `TextSource.retry`. */
 export const needMore: unique symbol = Symbol('needMore')
 
-/** Lines that hold no event, without those that are empty or comments. */
+/** The lines that were skipped because they hold no event, excluding empty lines and comments. */
 export interface SetAside {
   readonly lines: number
-  /** Its text is shortened; its file is named where a history is in several. */
+  /** The first such line, truncated. `file` is set only if the history spans several files. */
   readonly first: { readonly file?: string; readonly line: number; readonly text: string }
 }
 
-/** Characters that are kept of a line that is set aside. */
+/** The text of a skipped line is truncated to this many characters. */
 const lineMax = 120
 
 export class TextSource {
   readonly file: string
-  /** The window; what lies before `at` has been read. */
+  /** The window. The text before `at` has been consumed. */
   text = ''
   /** Offset in the window of the next character. */
   at = 0
-  /** Nothing follows the window. */
+  /** Whether the window extends to the end of the file. */
   ended = false
-  /** The column, from 1, of what `locate` was asked for last. */
+  /** The 1-based column of the offset most recently passed to `locate`. */
   column = 1
-  /** The number, from 1, of the line that `nextLine` returned last. */
+  /** The 1-based number of the line that `nextLine` returned last. */
   lineNumber = 0
-  /** `null`: so far every line has been read. */
+  /** The lines skipped so far; null if there are none. */
   aside: SetAside | null = null
   readonly #pieces: Iterator<Uint8Array>
   readonly #decoder = new TextFileDecoder()
   #line = 1
-  /** Offset in the window at which that line starts; negative where the window starts inside it. */
+  /** The offset at which line `#line` starts; negative if it starts before the window. */
   #lineStart = 0
-  /** Offset of the newline that ends that line; the length of the window where it does not end in it. */
+  /** The offset of the newline that ends line `#line`, or the length of the window if it ends later. */
   #lineEnd = 0
 
   constructor(chunks: Iterable<Uint8Array>, file: string) {
@@ -49,7 +49,7 @@ export class TextSource {
     this.#pieces = pieces(chunks)
   }
 
-  /** A part of a file, up to the end of a line, that starts at this place in it. */
+  /** Creates a source for a fragment of one line, which reports errors at the fragment's original location. */
   static part(text: string, file: string, line: number, column: number): TextSource {
     const source = new TextSource([], file)
     source.text = text
@@ -60,7 +60,7 @@ export class TextSource {
     return source
   }
 
-  /** Drops what has been read and adds at least as much as remains, which keeps repeated attempts linear; or ends. */
+  /** Drops the consumed text and at least doubles the rest, unless the file ends. Doubling keeps repeated parsing attempts linear. */
   fill(): void {
     this.locate(this.at)
     this.#lineStart -= this.at
@@ -76,7 +76,7 @@ export class TextSource {
     this.#show(rest + added.join(''))
   }
 
-  /** The line, from 1, of an offset at or after `at`; its column is in `column`. */
+  /** Returns the 1-based line of an offset, and sets `column`. Offsets must not go back to an earlier line. */
   locate(offset: number): number {
     while (this.#lineEnd < offset) {
       this.#line++
@@ -87,7 +87,7 @@ export class TextSource {
     return this.#line
   }
 
-  /** The next line without its end, or `null` after the last; `at` is then behind it. */
+  /** Consumes the next line and returns it without its newline. Returns null at the end of the file. */
   nextLine(): string | null {
     let end = this.text.indexOf('\n', this.at)
     while (end < 0 && !this.ended) {
@@ -105,14 +105,14 @@ export class TextSource {
     return this.text.slice(start, end)
   }
 
-  /** The line that was read last ends with the file, without a newline. */
+  /** Whether the most recent line ended the file without a newline, and so may be truncated. */
   get isCutOff(): boolean {
     return this.ended && this.at === this.text.length && !this.text.endsWith('\n')
   }
 
   /**
-   * Counts a line as one that holds no event.
-   * @param number its place; by default that of the line that was read last
+   * Counts a line as skipped, unless it is empty or a comment.
+   * @param number its line number; by default that of the most recent line
    */
   setAside(line: string, number: number = this.lineNumber): void {
     if (/^\s*(?:[#;]|$)/.test(line)) return
@@ -122,7 +122,7 @@ export class TextSource {
     }
   }
 
-  /** What a parser that starts at `at` makes of the window, which grows until it needs no more. */
+  /** Runs a parser that starts at `at`, growing the window and retrying whenever it throws `needMore`. */
   retry<T>(parse: () => T): T {
     for (;;) {
       try {
@@ -134,7 +134,7 @@ export class TextSource {
     }
   }
 
-  /** Asks for no more chunks, so that whoever gives them can close what they come from. */
+  /** Stops reading, and lets the producer of the chunks release its file. */
   close(): void {
     this.ended = true
     this.#pieces.return?.()
@@ -146,7 +146,9 @@ export class TextSource {
     throw this.refuse(line, this.column, message)
   }
 
-  /** The one line that every error of a file is: the place, what was found, what was expected, what to do. */
+  /**
+   * Creates a one-line error prefixed with `file:line:column`. The message should state what was found, what was expected, and the remedy.
+   */
   refuse(line: number, column: number, message: string, code: HistoryErrorCode = 'history-syntax'): HistoryError {
     return new HistoryError(code, `${this.file}:${line}:${column}: ${message}`)
   }
@@ -161,14 +163,14 @@ export class TextSource {
     this.#lineEnd = this.#newlineFrom(Math.max(this.#lineStart, 0))
   }
 
-  /** Such bytes would make different values equal. */
+  /** Invalid bytes are an error, because replacement characters could make different values equal. */
   #refuseBytes(before: string): never {
     this.#show(before)
     const encoding = this.#decoder.encoding.slice(0, 6).toUpperCase()
     this.fail(before.length, `found bytes that are not ${encoding}, expected text in ${encoding}; convert the file`)
   }
 
-  /** The next piece, up to the first bytes that are not text. */
+  /** Decodes the next piece, up to the first invalid bytes. */
   #next(): DecodedPiece {
     const { done, value } = this.#pieces.next()
     if (done) this.ended = true
@@ -176,7 +178,7 @@ export class TextSource {
   }
 }
 
-/** A piece of text as errors quote it: one line, shortened. */
+/** Prepares text for an error message: on one line, and at most 40 characters long. */
 export function quoted(text: string): string {
   const line = text.replace(/[\p{Cc}\s]+/gu, ' ')
   return line.length <= 40 ? line : `${line.slice(0, 39)}…`

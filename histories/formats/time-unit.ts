@@ -1,4 +1,4 @@
-/** In which unit the times of a history are. Those that count from 1970 show it by their size; all others are in nanoseconds. */
+/** Parses timestamps and infers their unit. The unit of Unix timestamps is inferred from their magnitude; all others are nanoseconds. */
 import type { Value } from '../../properties/index.ts'
 import type { RawEvent } from './raw-event.ts'
 
@@ -6,36 +6,40 @@ export type TimeUnit = 'ns' | 'us' | 'ms' | 's'
 
 export const nanosecondsIn: Readonly<Record<TimeUnit, number>> = { ns: 1, us: 1e3, ms: 1e6, s: 1e9 }
 
+/** The inferred unit of a history's timestamps. */
 export interface TimesRead {
   readonly unit: TimeUnit
-  /** The unit that times since 1970 would have. Then nobody can tell, and the times are read as nanoseconds. */
+  /** If the times could also be Unix timestamps, their unit in that case. They are still read as nanoseconds. */
   readonly doubtful: TimeUnit | null
-  /** The first event has no time. */
+  /** Whether the first event has no time. */
   readonly areMissing?: boolean
 }
 
 const date = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d)?)(?:[.,](\d{1,9}))? ?(Z|[+-]\d\d:\d\d)?$/i
 
-/** A time as a number; of a date in ISO 8601, exact nanoseconds since 1970, in UTC where it names no zone. `null` where it is neither. */
+/**
+ * Parses a timestamp. A number is returned unchanged, and an ISO 8601 date as nanoseconds since 1970, in UTC if it has no zone. Returns
+ * null for anything else.
+ */
 export function momentOf(time: Value | undefined): number | bigint | null {
   if (typeof time === 'number' || typeof time === 'bigint') return time
-  // JavaScript has no other way to write its large integers in JSON.
+  // JavaScript programs write bigints to JSON as strings.
   if (typeof time === 'string' && /^\d+$/.test(time)) return BigInt(time)
   const [, day, clock, fraction = '', zone = 'Z'] = (typeof time === 'string' && date.exec(time)) || []
   const ms = Date.parse(`${day}T${clock}${zone.toUpperCase()}`)
   return Number.isNaN(ms) ? null : BigInt(ms) * 1_000_000n + BigInt(fraction.padEnd(9, '0'))
 }
 
-/** Nanoseconds from 1970 to 2010 and to 2040. */
+/** The range of plausible Unix timestamps, 2010 to 2040, in nanoseconds. */
 const epoch = [1.26e18, 2.21e18] as const
-/** An operation that took less, in nanoseconds, was not recorded by a client. */
+/** A median duration below this many nanoseconds is implausible for a client. */
 const shortest = 1000
-/** An operation that took more, in nanoseconds, is taken for one in another unit. */
+/** A median duration above this many nanoseconds is implausible too. */
 const longest = 100e9
 
 /**
- * Collects evidence event by event. A first time such as 1700000000000 is a date in milliseconds, or 28 minutes in nanoseconds, since a
- * computer was started. The median of what operations take tells the two apart: 5 are 5 ms, and no operation takes 5 ns.
+ * Infers the time unit from the first events. A time such as 1700000000000 is either a Unix timestamp in milliseconds or 28 minutes of
+ * uptime in nanoseconds. The median duration decides: a duration of 5 must be 5 ms, since no operation takes 5 ns.
  */
 export class TimeUnitEvidence {
   #since1970: TimeUnit | null | undefined
@@ -43,7 +47,7 @@ export class TimeUnitEvidence {
   readonly #calls = new Map<Value | undefined, number>()
   readonly #durations: number[] = []
 
-  /** Whether more events may tell more. */
+  /** Whether further events can change the result. */
   get isOpen(): boolean {
     return this.#since1970 !== null
   }
@@ -69,7 +73,7 @@ export class TimeUnitEvidence {
   }
 }
 
-/** Turns the times of events into nanoseconds since the first; the files of one history share it. */
+/** Converts timestamps to nanoseconds, relative to the first unless they are already recorder times. Merged files share one clock. */
 export class HistoryClock {
   readonly #scale: number
   readonly #isRelative: boolean
@@ -81,7 +85,7 @@ export class HistoryClock {
     this.#isRelative = isRelative || unit !== 'ns'
   }
 
-  /** Exact also where the times themselves are beyond 2^53. `null` for a date among numbers, or the other way round. */
+  /** Converts a timestamp, exactly even beyond 2^53. Returns null if the history mixes dates and numbers. */
   read(time: number | bigint, isDate: boolean): number | null {
     this.#areDates ??= isDate
     if (this.#areDates !== isDate) return null

@@ -1,4 +1,4 @@
-/** Writes plain values as EDN that Clojure reads; what `EdnReader` makes of it is equal to what was written. */
+/** Writes plain values as EDN that Clojure can read, and that round-trips through `EdnReader`. */
 import type { Value } from '../../properties/index.ts'
 import { showDigits } from './digits.ts'
 
@@ -6,7 +6,7 @@ const word = /^[A-Za-z][\w.*+!?-]*$/
 const keyword = /^:[A-Za-z][\w.*+!?-]*(?:\/[A-Za-z][\w.*+!?-]*)?$/
 const integer = /^(?:0|-?[1-9]\d{0,14})$/
 
-/** A string that looks like a keyword was one, and is one again. */
+/** Formats a value as EDN. Strings that look like keywords, such as `":x"`, are written as keywords. */
 export function showEdn(value: Value): string {
   if (value === null) return 'nil'
   switch (typeof value) {
@@ -23,7 +23,7 @@ export function showEdn(value: Value): string {
   }
 }
 
-/** A name such as that of an operation: a keyword where it can be one. */
+/** Formats a name as a keyword if possible, otherwise as a string. */
 export function showEdnName(name: string): string {
   return word.test(name) ? `:${name}` : JSON.stringify(name)
 }

@@ -14,7 +14,7 @@ describe('writing a history', () => {
     { index: 2, process: 0, type: 'info', f: 'write', value: null, time: 3 },
   ]
 
-  it('writes what Jepsen writes', () => {
+  it("uses Jepsen's syntax", () => {
     expect(writeHistory(history, 'jepsen-edn')).toBe(
       [
         '{:process 0, :type :invoke, :f :write, :value 1, :time 1, :index 0}\n',
@@ -35,7 +35,7 @@ describe('writing a history', () => {
     )
   })
 
-  it.each(formats)('reads back as it was written, in %s', (format) => {
+  it.each(formats)('round-trips in %s', (format) => {
     fc.assert(
       fc.property(histories(format), ({ history, keyed }) => {
         const read = readText(
@@ -49,7 +49,7 @@ describe('writing a history', () => {
     )
   })
 
-  it('writes the steps of transactions as Elle has them, and other lists as they are', () => {
+  it("writes transaction steps in Elle's notation, and other lists unchanged", () => {
     const value = [[':r', 1, null], ['append', 'w', 2], ['read', 'x', 3], 'w', []]
     const of = (f: string): History => [{ index: 0, process: 0, type: 'invoke', f, value }]
     expect(writeHistory(of('txn'), 'jepsen-edn')).toContain(':value [[:r 1 nil] [:append "w" 2] ["read" "x" 3] "w" []]')
@@ -58,7 +58,7 @@ describe('writing a history', () => {
     expect(writeHistory(of('list'), 'jepsen-json')).toContain('"value":[[":r",1,null],["append","w",2],["read","x",3],"w",[]]')
   })
 
-  it.each(formats)('reads transactions back as they were written, in %s', (format) => {
+  it.each(formats)('round-trips transactions in %s', (format) => {
     const scalar = fc.oneof(fc.integer(), fc.bigInt(), fc.string(), fc.constantFrom(':x', 'r', ':append'))
     const step = fc.oneof(
       fc.tuple(fc.constant('r'), scalar, fc.oneof(fc.constant(null), fc.array(scalar))),
@@ -78,7 +78,7 @@ describe('writing a history', () => {
     )
   })
 
-  it('refuses what a file cannot hold', () => {
+  it("rejects non-plain values, and partial keys in Jepsen's formats", () => {
     expect(
       errorOf(() => writeHistory([{ index: 4, process: 0, type: 'invoke', f: 'write', value: { a: Number.NaN } }], 'jepsen-edn')),
     ).toBe('not-plain-data event 4: value.a is NaN; histories and specification states hold plain data only')
@@ -108,7 +108,7 @@ interface Step {
   readonly key: Value
 }
 
-/** Well-formed histories: each step calls on a free process or completes what is open on it. */
+/** Generates well-formed histories. Each step invokes an operation on an idle process, or completes the open one. */
 function histories(format: WrittenFormat): fc.Arbitrary<{ history: History; keyed: boolean }> {
   const value = fc.letrec<{ value: Value }>((tie) => ({
     value: fc.oneof(

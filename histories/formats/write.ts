@@ -1,4 +1,4 @@
-/** Writes histories, one event a line, in the formats of Jepsen (for Knossos and Elle) and in our own. */
+/** Writes histories, one event per line, in Jepsen's formats (for Knossos and Elle) or Counterpoint's own. */
 import { HistoryError } from '../../core/history-error.ts'
 import { isList, keyOf } from '../../core/value.ts'
 import type { History, HistoryEvent, Value } from '../../properties/index.ts'
@@ -6,15 +6,17 @@ import { historyVersion } from './counterpoint.ts'
 import { showDigits } from './digits.ts'
 import { showEdn, showEdnName } from './write-edn.ts'
 
-/** The first line of a file in Jepsen's EDN where a nil that was read is a value, and not what nobody knows. */
+/** A header for EDN files that makes a read of nil a real value rather than an unknown result. */
 export const nilIsValue = '; counterpoint: --nil value'
 
 export type WrittenFormat = 'jepsen-edn' | 'jepsen-json' | 'counterpoint'
 
 /**
- * The text of a history. In Jepsen's formats the events of keyed histories have tuples `[key value]`, so that either all events
- * have a key or none.
- * @throws HistoryError `not-plain-data` for a value that no file can hold, `history-events` where only some events have a key
+ * Serializes a history. Jepsen's formats store keys as `[key value]` tuples, so either all events or none must have a key.
+ * @throws HistoryError `not-plain-data` for a value that cannot be serialized, `history-events` if only some events have a key
+ *
+ * @example
+ * writeFileSync('history.edn', writeHistory(record.history, 'jepsen-edn'))
  */
 export function writeHistory(history: History, format: WrittenFormat): string {
   for (const event of history) keyOf(event.value, `event ${event.index}: value`)
@@ -23,7 +25,7 @@ export function writeHistory(history: History, format: WrittenFormat): string {
     return `{"counterpoint": "history", "version": ${historyVersion}, "events": [${lines.length === 0 ? '' : `\n${lines.join(',\n')}\n`}]}\n`
   }
   checkKeys(history)
-  // A file without any text would be of no format.
+  // The format of an empty file could not be detected.
   if (history.length === 0) return '[]\n'
   const write = format === 'jepsen-edn' ? ednEvent : jsonEvent
   return history.map((event) => `${write(event)}\n`).join('')
@@ -59,7 +61,7 @@ function jepsenValue({ value, key }: HistoryEvent): Value {
 
 const stepName = /^:?(r|w|append)$/
 
-/** Elle knows the steps of transactions by keywords, which in JSON are plain names. */
+/** Spells the step names of a transaction as Elle expects: keywords in EDN, and plain names in JSON. */
 function withStepNames(value: Value, prefix: ':' | ''): Value {
   if (!isList(value)) return value
   return value.map((step) => {
@@ -78,7 +80,7 @@ function checkKeys(history: History): void {
     )
 }
 
-/** JSON with every digit of integers. */
+/** Formats a value as JSON, keeping every digit of integers. */
 export function showJson(value: Value): string {
   if (typeof value === 'bigint' || typeof value === 'number') return showDigits(value)
   if (typeof value !== 'object' || value === null) return JSON.stringify(value)

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { errorOf, readText, shortly } from '../testing/read-text.ts'
 
-describe('events that no clients can have produced', () => {
+describe('invalid events', () => {
   it.each([
     [
       'two returns for one call',
@@ -191,13 +191,13 @@ describe('events that no clients can have produced', () => {
       '# queue\nenq 1 5 0\n',
       'history-syntax h:2:1: found enq that ends at 0, before it starts at 5; expected start before end',
     ],
-  ])('%s: one line says where, what and what to do', (_, text, message) => {
+  ])('%s: a one-line error gives the location, cause and remedy', (_, text, message) => {
     expect(errorOf(() => readText(text))).toBe(message)
   })
 })
 
-describe('events of clients', () => {
-  it('that go back in time across processes are put in order', () => {
+describe('client events', () => {
+  it('are sorted if times decrease across processes', () => {
     const text =
       '{:process 0 :type :invoke :f :read :time 100}\n{:process 1 :type :invoke :f :read :time 90}\n{:process 1 :type :ok :f :read :time 90}'
     expect(shortly(readText(text).history)).toEqual(['1 invoke read null at 0', '1 ok read null at 0', '0 invoke read null at 10'])
@@ -208,7 +208,7 @@ describe('events of clients', () => {
     expect(readText(text).history.map(({ time }) => time)).toEqual([0, 1])
   })
 
-  it('without a process are one client that does one thing after another, and a fresh one after a crash', () => {
+  it('without a process belong to one sequential client, which gets a new process after a crash', () => {
     const text = ['invoke', 'ok', 'invoke', 'info', 'invoke', 'fail', 'invoke'].map((type) => `{:type :${type} :f :read}`).join('\n')
     expect(shortly(readText(text).history)).toEqual([
       '0 invoke read null',
@@ -221,11 +221,11 @@ describe('events of clients', () => {
     ])
   })
 
-  it('take the operation of a return that names none from its call', () => {
+  it('take a missing f of a completion from its invocation', () => {
     expect(shortly(readText('{:process 0 :type :invoke :f :read}\n{:process 0 :type :ok :value 1}').history)[1]).toBe('0 ok read 1')
   })
 
-  it('exclude the nemesis and whoever only reports, which become annotations', () => {
+  it('exclude the nemesis and other reporters, whose events become annotations', () => {
     const text = [
       '{:process :nemesis :type :info :f :start :time 5}',
       '{:process 0 :type :invoke :f :read :time 15}',
@@ -242,7 +242,7 @@ describe('events of clients', () => {
     ])
   })
 
-  it('are checked although there is a process for every operation', () => {
+  it('are still validated after idle processes have been evicted', () => {
     const operation = (i: number): string =>
       `{:process ${i} :type :invoke :f :write :value 1}\n{:process ${i} :type :${i === 5 ? 'info' : 'ok'} :f :write}\n`
     const text = `${Array.from({ length: 70_000 }, (_, i) => operation(i)).join('')}{:process 5 :type :invoke :f :read}`

@@ -1,6 +1,6 @@
 /**
- * From raw events to a history: names and types are checked, indexes and times made relative, and every call is paired with
- * its return, so that whoever reads the history later can rely on its being one that clients can have produced.
+ * Validates raw events and converts them to history events. It checks fields and types, renumbers indexes, converts times and pairs each
+ * completion with its invocation, so that later stages can assume a well-formed history.
  */
 import { equal, isList, showValue } from '../../core/value.ts'
 import type { Completion, HistoryError, HistoryEvent, Value } from '../../properties/index.ts'
@@ -17,53 +17,53 @@ import type { Mended } from './repairs.ts'
 type Mutable<T> = { -readonly [K in keyof T]: T[K] }
 type Type = HistoryEvent['type']
 
-/** A process, with its last call. */
+/** The state of a process and its most recent call. */
 interface Client {
   state: 'open' | 'closed' | 'crashed'
   f: string
   key: Value | undefined
   input: Value
-  /** The lines of the call and of its return. */
+  /** The line numbers of the call and of its completion. */
   line: number
   endLine: number
   time: number
 }
 
-/** Clients that are remembered at least; closed ones beyond that are forgotten, so that memory stays bounded. */
+/** Idle clients are evicted once there are more than this many clients, which bounds memory. */
 const clientsKept = 1 << 16
 
 export interface ClientEventOptions {
-  /** Values are tuples `[key value]`. */
+  /** Whether values are `[key value]` tuples. */
   readonly tuples: boolean
-  /** Some operations may have a key, and others none. */
+  /** Whether operations with and without a key may be mixed. */
   readonly someKeys: boolean
   readonly clock: HistoryClock
-  /** Whether a process that goes on after an `info` is another one from there on. */
+  /** Whether a process that continues after an `info` gets a new ID. Otherwise that is an error. */
   readonly renumber: boolean
   readonly mended: Mended
   readonly outcomes: CompletionOutcomes
 }
 
 export class ClientEvents {
-  /** What was no client's: the nemesis and its like; with the index of the client event that follows. */
+  /** Non-client events, such as those of the nemesis. Each has the index of the next client event. */
   readonly annotations: HistoryEvent[] = []
   readonly order: EventOrder
   readonly missing: MissingValues
   readonly #source: TextSource
   readonly #options: ClientEventOptions
   readonly #clients = new Map<number | string, Client>()
-  /** Processes that went on after an `info`, by what the file calls them. */
+  /** The current ID of each process that continued after an `info`, by its ID in the file. */
   readonly #renumbered = new Map<number | string, { readonly process: string; readonly times: number }>()
-  /** One string for each name, so that none keeps the text alive that it was cut from. */
+  /** Interned operation names, so that events do not retain the large strings that they were sliced from. */
   readonly #names = new Map<string, string>()
   #sweepAt = clientsKept
   #index = 0
-  /** Whether events say which process they are of; undefined before the first. */
+  /** Whether events have a process; undefined before the first event. */
   #named: boolean | undefined
   #misnamedKey: Value | undefined
   /** Whether calls have a key; undefined before the first. */
   #keyed: boolean | undefined
-  /** The process of events that do not say. */
+  /** The current process of events that have none. */
   #unnamed = 0
 
   constructor(source: TextSource, options: ClientEventOptions) {
@@ -74,8 +74,8 @@ export class ClientEvents {
   }
 
   /**
-   * The event, checked; `null` for an annotation.
-   * @throws HistoryError `history-syntax` for an event that is none, `history-events` for one that cannot follow those before it
+   * Validates and converts an event. Returns null for an annotation.
+   * @throws HistoryError `history-syntax` if it is malformed, `history-events` if it cannot follow the earlier events
    */
   accept(raw: RawEvent): HistoryEvent<Value> | null {
     const time = this.#timeOf(raw)
@@ -176,7 +176,7 @@ export class ClientEvents {
     return null
   }
 
-  /** Elle's own histories do not say that a transaction is one. */
+  /** Returns the operation name of an invocation. Elle's own histories omit `f` for transactions. */
   #calledF(raw: RawEvent): string {
     const { f } = raw
     if (typeof f === 'string' && f !== '') return this.#nameOf(f)
@@ -188,7 +188,7 @@ export class ClientEvents {
     )
   }
 
-  /** Whether no event says its process: all are taken for one client, which has a new process after a crash. */
+  /** Whether no event has a process. All then belong to one client, which gets a new process after each crash. */
   get isOneClient(): boolean {
     return this.#named === false
   }
@@ -228,7 +228,7 @@ export class ClientEvents {
     throw this.#malformed(raw, `found the process ${showValue(process, 40)}, expected an integer or a name`)
   }
 
-  /** Where no event says its process, calls and returns that alternate are one after another, of one client. */
+  /** Returns the process for an event without one. Calls and completions must then alternate. */
   #unnamedProcess(raw: RawEvent, type: Type): number {
     if (type !== 'invoke') return this.#unnamed
     const client = this.#clients.get(this.#unnamed)
@@ -240,7 +240,7 @@ export class ClientEvents {
     return client?.state === 'crashed' ? ++this.#unnamed : this.#unnamed
   }
 
-  /** `3'2` is process 3 after its first `info`. */
+  /** Returns the current ID of a process, renumbering it if needed: `3'2` is process 3 after its first `info`. */
   #processNow(named: number | string, type: Type): number | string {
     const { process, times } = this.#renumbered.get(named) ?? { process: named, times: 1 }
     if (!this.#options.renumber || type !== 'invoke' || this.#clients.get(process)?.state !== 'crashed') return process
@@ -261,20 +261,20 @@ export class ClientEvents {
     throw this.#malformed(raw, `found the time ${showValue(time, 40)}, expected ${expected}; correct it`)
   }
 
-  /** @throws HistoryError where an event has a field only under another name */
+  /** @throws HistoryError if the event has the field only under a synonym or a typo */
   #requireName(raw: RawEvent, field: Field): void {
     const name = raw.misnamed?.[field]?.name
     if (name !== undefined && raw[field] === undefined)
       throw this.#malformed(raw, `found the field ${quoted(name)}, but no ${field}; rename it to ${field}`)
   }
 
-  /** A field such as k that has several values tells objects apart. */
+  /** Rejects a field such as `k` once it has two values, because it then probably names the object. */
   #requireKey(raw: RawEvent, misnamed: Value): void {
     this.#misnamedKey ??= misnamed
     if (!this.#options.tuples && !equal(this.#misnamedKey, misnamed)) this.#requireName(raw, 'key')
   }
 
-  /** Forgets closed clients: of histories with a process an operation, only those that can still matter are kept. */
+  /** Evicts idle clients. Some histories use a new process for every operation. */
   #sweep(): void {
     for (const [process, { state }] of this.#clients) if (state === 'closed') this.#clients.delete(process)
     this.#sweepAt = Math.max(clientsKept, 2 * this.#clients.size)

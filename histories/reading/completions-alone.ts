@@ -1,18 +1,18 @@
 /**
- * Histories that have only completions, as Elle accepts them: who recorded them kept what succeeded. When an operation began is not known,
- * so its call is put right before its return, and only the order within each process counts.
+ * Supports histories that record only completions, as Elle does. Each gets a synthetic invocation directly before it. Since the real start
+ * times are unknown, only the order within each process is meaningful.
  */
 import { type RawEvent, rawEvent } from '../formats/raw-event.ts'
 import type { TextSource } from '../formats/text-source.ts'
 import { isNemesis } from './independent.ts'
 import type { Mended } from './repairs.ts'
 
-/** Collects evidence event by event. */
+/** Detects from the first events whether a history has only completions. */
 export class CompletionEvidence {
   #invoked = false
   #completed = false
 
-  /** Whether more events may tell more. */
+  /** Whether further events can change the result. */
   get isOpen(): boolean {
     return !this.#invoked
   }
@@ -27,7 +27,10 @@ export class CompletionEvidence {
   }
 }
 
-/** @throws HistoryError for a call among them: then others are missing */
+/**
+ * Inserts an invocation before each completion of a client.
+ * @throws HistoryError if the events contain a real invocation, since the others are then missing
+ */
 export function* withCalls(events: Iterable<RawEvent>, mended: Mended, source: TextSource): Generator<RawEvent, void, undefined> {
   for (const event of events) {
     const { line, column, process, type, f, value, time, key, index } = event
@@ -37,7 +40,7 @@ export function* withCalls(events: Iterable<RawEvent>, mended: Mended, source: T
     }
     const isClient = !isNemesis(process) && (type !== 'info' || (typeof process === 'number' && process >= 0))
     if (isClient) {
-      // A transaction may have no other name than its steps.
+      // Without `f`, a transaction is recognized by its steps.
       const named = f === undefined && Array.isArray(value) ? { value } : {}
       const before = typeof index === 'number' ? { index: index - 0.5 } : {}
       yield { ...rawEvent(line, column), ...named, ...before, process, type: 'invoke', f, time, key }

@@ -1,6 +1,6 @@
 /**
- * Files with one damage: a line or a field that is missing, elsewhere or under another name. The verdict is what `slowlyRead`, which tries
- * every order of the operations, makes of what the file still says; or the file is refused.
+ * Damages one line or field of a file by dropping, moving or renaming it. The file must be rejected, or get the verdict that the
+ * brute-force reference `slowlyRead` gives to the damaged content.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -18,13 +18,13 @@ const folder = mkdtempSync(join(tmpdir(), 'damaged-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
 interface Written {
-  /** How an event of a register looks in this format, before any damage. */
+  /** Adapts an undamaged register event to this format. */
   readonly event?: (event: Fields) => Fields
   readonly line: (event: Fields) => string
   readonly file?: (lines: readonly string[]) => string
   readonly initial?: string
   readonly nilIsValue: boolean
-  /** Lines that are no events are left out. */
+  /** Whether the format skips lines that are not events. */
   readonly hasNoise?: true
 }
 
@@ -48,7 +48,7 @@ const formats: Partial<Record<FormatName, Written>> = {
       type,
       f: f === 'read' ? 'get' : 'put',
       key: 'x',
-      // What is not there is an empty text.
+      // A missing key reads as the empty string.
       value: value === null ? (type === 'ok' ? '' : null) : String(value),
     }),
     line: edn,
@@ -58,7 +58,7 @@ const formats: Partial<Record<FormatName, Written>> = {
   'jepsen-log': {
     event: ({ time: _, ...event }) => event,
     line: ({ process, type, f, value }) =>
-      // Tabs stand between the fields.
+      // Fields are separated by tabs.
       `INFO  jepsen.util - ${[process, type && `:${type}`, f && `:${f}`, value === null ? 'nil' : value].filter((field) => field !== undefined).join('\t')}`,
     nilIsValue: true,
     hasNoise: true,
@@ -66,7 +66,7 @@ const formats: Partial<Record<FormatName, Written>> = {
 }
 
 describe.each(Object.entries(formats))('a damaged file in %s', (format, { event, line, file, initial = null, nilIsValue, hasNoise }) => {
-  it('gets the verdict of what it still says, or is refused', () => {
+  it('gets the reference verdict, or is rejected', () => {
     const seen = { holds: 0, violated: 0, refused: 0, unknown: 0 }
     fc.assert(
       fc.property(histories, damages, (history, damage) => {
@@ -79,7 +79,7 @@ describe.each(Object.entries(formats))('a damaged file in %s', (format, { event,
           const { judgements } = verifyFile(path, { file: 'h', format: format as FormatName, evidence: 'any' })
           found = { verdict: judgements[0]?.verdict ?? '', operations: judgements[0]?.operations ?? 0 }
         })
-        // What has no name is no event of a log.
+        // In a log, a line without an operation is not an event.
         const whole = slowlyRead(hasNoise ? lines.filter(({ f }) => f !== undefined) : lines, initial, nilIsValue)
         const right =
           whole === 'unclear' && hasNoise ? slowlyRead(lines.toSpliced(damage.line % lines.length, 1), initial, nilIsValue) : whole
@@ -93,7 +93,7 @@ describe.each(Object.entries(formats))('a damaged file in %s', (format, { event,
       }),
       { seed: 7, numRuns: effort(400) },
     )
-    // The damages leave much to judge.
+    // Each outcome must occur often enough for the test to be meaningful.
     for (const count of [seen.holds, seen.violated, seen.refused]) expect(count).toBeGreaterThan(effort(15))
   })
 })

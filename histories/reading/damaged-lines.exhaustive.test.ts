@@ -1,6 +1,6 @@
 /**
- * Files of containers and of transactions with one damage: a line or a word that is missing, elsewhere or another one. The verdict is that
- * of a second reader, which knows only the plainest lines and tries every order, or the file is refused.
+ * Damages one line or word of a container or transaction file. The file must be rejected, or get the verdict of a brute-force reference
+ * that parses only the simplest lines.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -74,7 +74,7 @@ function damaged(lines: readonly string[], { kind, line, to, word }: Damage): re
   }
 }
 
-/** A stack that clients push to and pop from, each in its turn. */
+/** Generates a stack history in which each step calls or completes an operation of one client. */
 function limoLines(steps: Steps): string[] {
   const open = new Map<number, number | 'pop'>()
   const stack: number[] = []
@@ -124,7 +124,7 @@ function limoVerdict(lines: readonly string[]): Verdict | 'unclear' {
   return { verdict: hasOrder(applied, '[]') ? 'holds' : 'violated', operations: actions.length }
 }
 
-/** A queue, with the moments at which each operation began and ended. */
+/** Generates a queue history with start and end times. */
 function polylinLines(steps: Steps): string[] {
   const queue: number[] = []
   return [
@@ -157,7 +157,7 @@ function polylinVerdict(lines: readonly string[]): Verdict | 'unclear' {
 
 type Steplike = readonly [f: string, key: string | number, value: string | number]
 
-/** Transactions of two steps, one after another; a wrong one reads what was there at first, or what nothing wrote. */
+/** Generates serial transactions of two steps. A faulty one reads the value `wrong`. */
 function transactionsOf(steps: Steps, wrong: number): { readonly client: number; readonly steps: readonly Steplike[] }[] {
   const registers: [number, number] = [0, 0]
   return steps.slice(0, 6).map(({ client, adds, isWrong }, i) => {
@@ -207,7 +207,7 @@ function plumeVerdict(lines: readonly string[]): Verdict | 'unclear' {
 }
 
 function awditLines(steps: Steps): string[] {
-  // What was there before is null, which these files cannot say.
+  // The initial value is null, which this format cannot express.
   const transactions = transactionsOf(steps, 50).map((one) => ({ ...one, steps: one.steps.filter(([, , value]) => value !== 0) }))
   const sessions = [0, 1, 2].map((client) =>
     transactions
@@ -250,7 +250,7 @@ it.each<[FormatName, (steps: Steps) => string[], (lines: string[]) => Verdict | 
   ['polylin', polylinLines, polylinVerdict, ofOperations],
   ['plume', plumeLines, plumeVerdict, ofTransactions],
   ['awdit', awditLines, awditVerdict, ofTransactions],
-])('a damaged file in %s gets the verdict of what it still says, or is refused', (format, linesOf, verdictOf, judged) => {
+])('a damaged file in %s gets the reference verdict, or is rejected', (format, linesOf, verdictOf, judged) => {
   const seen = { holds: 0, violated: 0, refused: 0, unknown: 0 }
   const path = join(folder, format)
   fc.assert(
@@ -272,6 +272,6 @@ it.each<[FormatName, (steps: Steps) => string[], (lines: string[]) => Verdict | 
     }),
     { seed: 7, numRuns: effort(400) },
   )
-  // The damages leave much to judge.
+  // Each outcome must occur often enough for the test to be meaningful.
   for (const count of [seen.holds, seen.violated, seen.refused]) expect(count).toBeGreaterThan(15)
 })
