@@ -1,4 +1,4 @@
-/** Published histories of other tools: every one is recognized and read, with as many operations or transactions as known. */
+/** Every published history must be detected and read, with the expected number of operations or transactions. */
 import { join } from 'node:path'
 import groupBy from 'lodash/groupBy.js'
 import { describe, expect, it } from 'vitest'
@@ -31,12 +31,12 @@ describe.skipIf(published.length === 0)('published histories', () => {
   )
   const transactions = published.filter(({ model }) => ['list-append', 'rw-register', 'rw-txn'].includes(model))
 
-  it('are many', () => {
+  it('include enough files', () => {
     expect(ofOneObject.length).toBeGreaterThan(300)
     expect(transactions.length).toBeGreaterThan(50)
   })
 
-  it.each(Object.entries(groupBy(ofOneObject, 'family')))('of %s are read whole', (family, files) => {
+  it.each(Object.entries(groupBy(ofOneObject, 'family')))('of %s are read completely', (family, files) => {
     for (const entry of files) {
       const { file, format, ops } = entry
       const read = readHistoryFile(join(publishedFolder, file))
@@ -47,7 +47,7 @@ describe.skipIf(published.length === 0)('published histories', () => {
     }
   })
 
-  it.each(Object.entries(groupBy(transactions, 'format')))('of transactions are read whole, in %s', (format, files) => {
+  it.each(Object.entries(groupBy(transactions, 'format')))('of transactions are read completely, in %s', (format, files) => {
     for (const entry of files) {
       const { file, family, ops, txns } = entry
       const { format: found, model: told, table, events } = readTransactionsFile(join(publishedFolder, file))
@@ -55,13 +55,13 @@ describe.skipIf(published.length === 0)('published histories', () => {
       expect(told, file).toBe(modelOf(entry))
       expect(table.hasTimes, file).toBe(format !== 'plume-text' && format !== 'awdit-test')
       if (txns !== undefined) expect(table.count, file).toBe(txns)
-      // Of Elle's, pairs of events are counted.
+      // For Elle's files, `ops` counts pairs of events.
       if (ops !== undefined) expect(family.startsWith('elle') ? events / 2 : table.kind.length, file).toBe(ops)
     }
   })
 })
 
-/** Of Knossos's files, operations that failed are not counted: they did not happen. */
+/** Counts operations as the expected counts do: for Knossos's files, without the failed ones. */
 function countOf(family: string, { history }: ReadHistory): number {
   const all = operations(history)
   return family === 'knossos' ? all.filter(({ completion }) => completion?.type !== 'fail').length : all.length

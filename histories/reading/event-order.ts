@@ -1,6 +1,6 @@
 /**
- * The order in which events happened: that of the file where their indexes rise, else that of their times. Files of several clients that
- * were put together one after another are in neither.
+ * Determines the order in which events happened: the order of the file if its indexes increase, otherwise the order of the times. The two
+ * differ when the logs of several clients are concatenated.
  */
 import { HistoryError } from '../../core/history-error.ts'
 import type { HistoryEvent, Value } from '../../properties/index.ts'
@@ -9,28 +9,28 @@ import { quoted } from '../formats/text-source.ts'
 import { momentOf } from '../formats/time-unit.ts'
 import { groupByTime, type TieBreaker } from './ties.ts'
 
-/** For readers that hold the events, and put them in order, this is no error. */
+/** A streamed file is not in chronological order. Callers can recover by reading it into memory and sorting it. */
 export class OrderError extends HistoryError {}
 
-/** Takes the events of clients as they stand in the file, and finds out whether that is the order in which they happened. */
+/** Tracks, event by event, whether a file is in chronological order. */
 export class EventOrder {
   readonly #refuse: (raw: RawEvent, message: string) => HistoryError
   #hasIndexes = true
   #hasEqualTimes = false
   #index = Number.NEGATIVE_INFINITY
   #latest = Number.NEGATIVE_INFINITY
-  /** The latest of the times that have another name. */
+  /** The latest value of a field that is probably a misnamed `time`. */
   #misnamed = Number.NEGATIVE_INFINITY
   /** The first event without a time. */
   #timeless: RawEvent | null = null
-  /** The first event whose place in the file is not its place in the history. */
+  /** The first event that is out of chronological order. */
   #misplaced: RawEvent | null = null
 
   constructor(refuse: (raw: RawEvent, message: string) => HistoryError) {
     this.#refuse = refuse
   }
 
-  /** @throws HistoryError where nothing tells the order */
+  /** @throws HistoryError if events are out of order and cannot be sorted, because some have no time */
   add(raw: RawEvent, time: number | undefined): void {
     const index = typeof raw.index === 'number' ? raw.index : undefined
     const indexFalls = index !== undefined && index <= this.#index
@@ -53,12 +53,12 @@ export class EventOrder {
     )
   }
 
-  /** Whether every event so far has an index, and these rise. */
+  /** Whether every event so far has an index, and the indexes increase. */
   get hasIndexes(): boolean {
     return this.#hasIndexes
   }
 
-  /** Whether there are equal times, and indexes that do not rise: only the whole file shows if these indexes order the ties. */
+  /** Whether there are equal times and non-increasing indexes. Only the whole file shows whether those indexes can break the ties. */
   get needsIndexOrder(): boolean {
     return this.#hasEqualTimes && !this.#hasIndexes && this.#index > Number.NEGATIVE_INFINITY && this.#timeless === null
   }
@@ -68,7 +68,7 @@ export class EventOrder {
     return this.#hasIndexes || this.#misplaced === null
   }
 
-  /** For readers that cannot wait for the rest of the file. */
+  /** The error for a streaming reader if an event is out of order; otherwise null. */
   get misplaced(): OrderError | null {
     if (this.isOfFile || this.#misplaced === null) return null
     const { code, message } = this.#refuse(
@@ -78,7 +78,7 @@ export class EventOrder {
     return new OrderError(code, message)
   }
 
-  /** For readers that need times: what is wrong with the first event that has none. */
+  /** The error for the first event without a time; null if all have one. */
   get timeless(): HistoryError | null {
     if (this.#timeless === null) return null
     const { name } = this.#timeless.misnamed?.time ?? {}
@@ -108,7 +108,7 @@ export function sortByTime(events: readonly IndexedEvent[], ties: TieBreaker): H
   const byTime = events.toSorted((a, b) => (a.event.time ?? 0) - (b.event.time ?? 0))
   ties.reset()
   const sorted = orderByIndex(byTime) ?? Array.from(groupByTime(byTime.map(({ event }) => event)), (group) => ties.arrange(group)).flat()
-  // Times count from the first event, which may not have been the first of the file.
+  // Rebase the times, since the earliest event may not have been the first in the file.
   const origin = Math.min(0, sorted[0]?.time ?? 0)
   return sorted.map((event, index) => ({ ...event, index, time: (event.time ?? 0) - origin }))
 }

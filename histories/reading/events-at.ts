@@ -1,6 +1,6 @@
 import type { HistoryEvent } from '../../properties/index.ts'
 
-/** The events of these indexes; those of a part of a history need not be at the position that they have in the whole. */
+/** Looks up events by their `index` field, which differs from the array position if the history is a slice. */
 export function eventsAt<V>(history: readonly HistoryEvent<V>[], indexes: readonly number[]): HistoryEvent<V>[] {
   return indexes.flatMap((index) => {
     const at = history[index]

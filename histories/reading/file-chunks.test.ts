@@ -10,17 +10,17 @@ import { readHistoryFile } from './read.ts'
 const folder = mkdtempSync(join(tmpdir(), 'counterpoint-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-describe('the chunks of a file', () => {
+describe('fileChunks', () => {
   const bytes = Buffer.from(Array.from({ length: 3_000_000 }, (_, i) => i % 251))
 
-  it('are its bytes, a mebibyte at a time', () => {
+  it('yields the bytes of a file in chunks of 1 MiB', () => {
     writeFileSync(join(folder, 'plain'), bytes)
     const chunks = [...fileChunks(join(folder, 'plain'))]
     expect(chunks.map(({ length }) => length)).toEqual([1048576, 1048576, 902848])
     expect(Buffer.concat(chunks).equals(bytes)).toBe(true)
   })
 
-  it('are what gzip has packed, whatever the file is called', () => {
+  it('decompresses gzip regardless of the file name', () => {
     const noise = Buffer.from(Array.from({ length: 2_000_000 }, (_, i) => (Math.sin(i) * 1e6) & 255))
     const packed = gzipSync(noise)
     expect(packed.length).toBeGreaterThan(1 << 20)
@@ -28,7 +28,7 @@ describe('the chunks of a file', () => {
     expect(Buffer.concat([...fileChunks(join(folder, 'packed.edn'))]).equals(noise)).toBe(true)
   })
 
-  it('make a history, which errors call by its path', () => {
+  it('feeds readHistoryFile, whose errors name the file', () => {
     const path = join(folder, 'h.log')
     writeFileSync(path, gzipSync('# queue\nenq 1 0 5\n'))
     expect(shortly(readHistoryFile(path).history)).toEqual(['0 invoke enqueue 1', '0 ok enqueue null'])
@@ -37,7 +37,7 @@ describe('the chunks of a file', () => {
     expect(errorOf(() => readHistoryFile(path, { file: 'shown' }))).toContain('history-syntax shown:2:1: found enq')
   })
 
-  it('of a file that cannot be read are an error of one line', () => {
+  it('throws a one-line error if the file cannot be read', () => {
     const missing = join(folder, 'missing')
     expect(errorOf(() => [...fileChunks(missing)])).toBe(`history-syntax cannot read ${missing}: no such file`)
     expect(errorOf(() => [...fileChunks(folder)])).toBe(`history-syntax cannot read ${folder}: it is a directory`)

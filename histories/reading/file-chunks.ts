@@ -1,4 +1,4 @@
-/** The bytes of a file, a mebibyte at a time; what gzip has packed is unpacked. */
+/** Reads files in chunks, and decompresses gzip. */
 import { closeSync, fstatSync, openSync, readFileSync, readSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 import { HistoryError } from '../../core/history-error.ts'
@@ -6,19 +6,23 @@ import { HistoryError } from '../../core/history-error.ts'
 const chunkBytes = 1 << 20
 
 /**
- * Standard input and pipes, by path: they can be read only once, and a history is opened again to tell what it is and to explain it. A file
- * that the shell gives as standard input is one of them, since all who read it go on where another stopped.
+ * Caches the contents of pipes and standard input by path, because they can be read only once and a history is opened several times. This
+ * includes a regular file redirected to standard input, whose offset all readers share.
  */
 const piped = new Map<string, Buffer>()
 
 /**
- * @param shown what errors call the file
- * @throws HistoryError `history-syntax` for a file that cannot be read
+ * Yields the bytes of a file in chunks of 1 MiB. A gzip file or a pipe is read completely and yielded as one chunk.
+ * @param displayName the file's name in error messages
+ * @throws HistoryError `history-syntax` if the file cannot be read
+ *
+ * @example
+ * const { events } = openHistory(fileChunks('history.edn'), { file: 'history.edn' })
  */
 export function* fileChunks(path: string, shown: string = path): Generator<Uint8Array, void, undefined> {
   const kept = piped.get(path)
   if (kept !== undefined) return yield kept
-  // Node cannot open standard input by its name where it is a socket.
+  // Node cannot open standard input by name if it is a socket.
   const descriptor = attempt(shown, () => (path === '/dev/stdin' ? 0 : openSync(path, 'r')))
   try {
     const status = attempt(shown, () => fstatSync(descriptor))
@@ -29,7 +33,7 @@ export function* fileChunks(path: string, shown: string = path): Generator<Uint8
     }
     let first = true
     for (;;) {
-      // A fresh buffer a chunk: whoever is given one may keep it.
+      // Each chunk gets its own buffer, because the consumer may retain it.
       const buffer = Buffer.allocUnsafe(chunkBytes)
       const length = attempt(shown, () => readSync(descriptor, buffer, 0, chunkBytes, null))
       if (length === 0) return
@@ -46,7 +50,7 @@ export function* fileChunks(path: string, shown: string = path): Generator<Uint8
   }
 }
 
-/** Everything that comes through a pipe. One that does not block says EAGAIN while its writer is busy. */
+/** Reads a pipe to its end. A non-blocking pipe fails with EAGAIN while it is empty, so the read is retried. */
 function pipeBytes(descriptor: number): Buffer {
   const chunks: Buffer[] = []
   for (;;) {

@@ -1,4 +1,4 @@
-/** Which values events have, in which order they happened, and in which unit their times are: each of these can turn a verdict round. */
+/** Tests missing values, event order and time units, each of which can reverse a verdict. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -19,7 +19,7 @@ function saved(text: string, file = 'h'): { path: string; file: string } {
   return { path, file }
 }
 
-/** The verdict, or the error. */
+/** Returns the verdict with the number of operations, or the error message. */
 function judged(text: string, options: VerifyFileOptions = {}): string {
   let verdict = ''
   const error = errorOf(() => {
@@ -32,14 +32,14 @@ function judged(text: string, options: VerifyFileOptions = {}): string {
 
 type Row = readonly [process: number | string | undefined, type: string, f: string, value?: unknown, time?: number]
 
-/** Lines of JSON; what is undefined is left out. */
+/** Formats rows as JSON lines, omitting undefined fields. */
 function lines(...rows: readonly Row[]): string {
   return rows.map(([process, type, f, value, time]) => `${JSON.stringify({ process, type, f, value, time })}\n`).join('')
 }
 
 const edn = (...rows: readonly string[]): string => rows.map((row) => `{:process ${row}}\n`).join('')
 
-describe('a value that is missing', () => {
+describe('a missing value', () => {
   const written: Row[] = [
     [0, 'invoke', 'write', 5],
     [0, 'ok', 'write'],
@@ -61,36 +61,36 @@ describe('a value that is missing', () => {
       {},
       'h:4:1: found a completed read without a value; rename result to value',
     ],
-  ] as const)('of %s is an error, held or streamed', (_, text, options, message) => {
+  ] as const)('of %s is an error, with and without streaming', (_, text, options, message) => {
     for (const stream of [false, true]) expect(judged(text, { ...options, stream })).toContain(message)
   })
 
-  it('is none where an operation needs none', () => {
+  it('is accepted if the operation needs none', () => {
     expect(judged(lines(...written))).toBe('holds of 1')
     const locked = lines([0, 'invoke', 'acquire'], [0, 'ok', 'acquire'], [0, 'invoke', 'release'], [0, 'ok', 'release'])
     expect(judged(locked, { spec: mutex as unknown as Spec })).toBe('holds of 2')
   })
 
-  it('of a workload is an error, too', () => {
+  it('is an error in a workload too', () => {
     const { path } = saved(lines([0, 'invoke', 'add', 1], [0, 'ok', 'add', 1], [0, 'invoke', 'read'], [0, 'ok', 'read']))
     expect(errorOf(() => verifyWorkloadFile(path, { file: 'h', model: 'set' }))).toContain('h:4:1: found a completed read without a value')
   })
 })
 
-describe('an argument that only the completion names', () => {
-  it.each([false, true])('is that of the operation; streamed: %s', (stream) => {
+describe('an argument that appears only in the completion', () => {
+  it.each([false, true])('is used as the input of the operation; streamed: %s', (stream) => {
     const read = (value: number): string => edn('1 :type :invoke :f :read', `1 :type :ok :f :read :value ${value}`)
     const write = edn('0 :type :invoke :f :write :value nil', '0 :type :ok :f :write :value 7')
     expect(judged(write + read(7), { stream })).toBe('holds of 2')
     expect(judged(write + read(8), { stream })).toBe('violated of 2')
     expect(judged(write.replace(':value nil', '') + read(7), { stream })).toBe('holds of 2')
-    // One that crashed names it as well.
+    // An info completion can supply the argument too.
     expect(judged(write.replace(':ok', ':info') + read(7), { stream })).toBe('holds of 2')
   })
 })
 
-describe('an argument of a workload that only the completion names', () => {
-  it('is that of the operation', () => {
+describe('a workload argument that appears only in the completion', () => {
+  it('is used as the input of the operation', () => {
     const text = lines([0, 'invoke', 'add', null], [0, 'ok', 'add', 7], [0, 'invoke', 'read', null], [0, 'ok', 'read', [7]])
     expect(verifyWorkloadFile(saved(text).path).decision.verdict).toBe('holds')
     expect(verifyWorkloadFile(saved(text.replace('[7]', '[8]')).path).decision.verdict).toBe('violated')
@@ -114,19 +114,19 @@ describe('a field under another name', () => {
       '{"counterpoint":"history","version":1,"events":[{"process":0,"type":"invoke","f":"write","val":1}]}',
       'the field val, but no value; rename it to value',
     ],
-  ])('is refused with both names: %s', (text, message) => {
+  ])('is rejected with both names: %s', (text, message) => {
     expect(errorOf(() => readText(text))).toMatch(/^history-syntax h:\d:\d+: found /)
     expect(errorOf(() => readText(text))).toContain(message)
   })
 
-  it('does not matter beside the field itself, nor where nothing is missing', () => {
+  it('is ignored if the standard field is present or not needed', () => {
     const text = '{"process":0,"type":"invoke","f":"write","value":1,"val":2,"client":"a","op":"x","k":"x","ts":"noon","result":null}\n'
     expect(shortly(readText(text + text.replace('invoke', 'ok')).history)).toEqual(['0 invoke write 1', '0 ok write 1'])
   })
 })
 
 describe('the order of events', () => {
-  // A write of 2 ends before a read of 1 begins, and a read of 2 before it is written; each in its own file.
+  // The writer's and the reader's events, as they would appear in separate files.
   const writer: Row[] = [
     ['a', 'invoke', 'write', 1, 100],
     ['a', 'ok', 'write', 1, 200],
@@ -138,7 +138,7 @@ describe('the order of events', () => {
     ['b', 'ok', 'read', value, from + 50],
   ]
 
-  it('is that of time, however the files of clients were joined', () => {
+  it("follows the times, however the clients' files were concatenated", () => {
     for (const [value, from, verdict] of [
       [1, 300, 'holds of 3'],
       [1, 700, 'violated of 3'],
@@ -150,7 +150,7 @@ describe('the order of events', () => {
     }
   })
 
-  it('is that of the file where indexes rise', () => {
+  it('follows increasing indexes, unless the times contradict them and change the verdict', () => {
     const text = lines(...writer, ...reader(1, 300))
     const numbered = (numberOf: (i: number) => number): string =>
       text
@@ -166,7 +166,7 @@ describe('the order of events', () => {
     )
   })
 
-  it('puts calls before returns at one time, as far as the order of each process allows', () => {
+  it("puts calls before returns at equal times, as far as each process's order allows", () => {
     const text = lines(
       ['a', 'invoke', 'write', 1, 10],
       ['a', 'ok', 'write', 1, 20],
@@ -185,7 +185,7 @@ describe('the order of events', () => {
     ])
   })
 
-  it('is any order of equal times that explains the history', () => {
+  it('may be any order of equal times that explains the history', () => {
     const overwriting = (end: number): Row[] => [
       ['a', 'invoke', 'write', 1, 0],
       ['a', 'ok', 'write', 1, 1],
@@ -205,7 +205,7 @@ describe('the order of events', () => {
     expect(judged(lines(...overwriting(6), ...reading))).toBe('holds of 5')
   })
 
-  it('is left open for transactions and workloads, too', () => {
+  it('treats equal times as concurrent in transactions and workloads too', () => {
     const late = (f: string, written: unknown, read: unknown, ms: number): string =>
       lines(
         ['a', 'invoke', f === 'txn' ? f : 'add', written, 1],
@@ -224,7 +224,7 @@ describe('the order of events', () => {
     expect([counted(5), counted(6)]).toEqual(['holds', 'violated'])
   })
 
-  it('cannot be found out where only some events have a time, or another name for it', () => {
+  it('is an error if unsorted events lack a time or have it under another name', () => {
     const rows = [...writer, ...reader(1, 300)]
     const partly = lines(...rows.map((row, i): Row => (i === 2 ? [row[0], row[1], row[2], row[3]] : row)))
     expect(judged(partly)).toContain(
@@ -234,13 +234,13 @@ describe('the order of events', () => {
     expect(judged(lines(...writer, ...reader(1, 700)).replaceAll('"time"', '"ts"'))).toBe('violated of 3')
   })
 
-  it('is required of a file that is streamed', () => {
+  it('must be chronological in a streamed file', () => {
     expect(judged(lines(...writer, ...reader(1, 300)), { stream: true })).toContain(
       'h:5:1: found an event older than others above it, and a streamed file cannot be sorted',
     )
   })
 
-  it('of transactions is that of time, too', () => {
+  it('follows the times for transactions too', () => {
     const { path } = saved(
       lines(
         ['a', 'invoke', 'txn', [['r', 'x', null]], 500],
@@ -253,25 +253,25 @@ describe('the order of events', () => {
     expect(verifyTransactionsFile(path, { levels: ['strict-serializable'] }).judgement.levels[0]?.verdict).toBe('holds')
   })
 
-  describe('of several files', () => {
+  describe('in merged files', () => {
     const merged = (first: string, ...others: string[]): string =>
       judged(first, { merge: others.map((text, i) => saved(text, `other ${i}`)) })
 
-    it('is that of their times', () => {
+    it('follows the times', () => {
       expect(merged(lines(...writer), lines(...reader(1, 300)))).toBe('holds of 3')
       expect(merged(lines(...reader(1, 700)), lines(...writer))).toBe('violated of 3')
-      // Beyond 2^53, and in another unit.
+      // Times beyond 2^53.
       const late = (rows: readonly Row[]): string => lines(...rows).replace(/"time":(\d+)/g, '"time":1700000000000000$1')
       expect(merged(late(writer), late(reader(1, 300)))).toBe('holds of 3')
       expect(merged(late(writer), late(reader(1, 700)))).toBe('violated of 3')
     })
 
-    it('takes a file without processes for one client', () => {
+    it('treats a file without processes as one client', () => {
       const nameless = (rows: readonly Row[]): string => lines(...rows.map(([, ...row]): Row => [undefined, ...row]))
       expect(merged(nameless(writer), nameless(reader(1, 700)))).toBe('violated of 3')
     })
 
-    it('splits keys where any of the files shows them', () => {
+    it('splits tuples in all files if any file has them', () => {
       const write = lines([0, 'invoke', 'write', ['x', 1], 1], [0, 'ok', 'write', ['x', 1], 2])
       const read = lines([1, 'invoke', 'read', ['x', null], 3], [1, 'ok', 'read', ['x', 1], 4])
       expect(merged(write, read)).toBe('holds of 2')
@@ -282,11 +282,11 @@ describe('the order of events', () => {
       ['no times', lines(['c', 'invoke', 'read', null]), 'other 0:1:1: found an event without a time; give every event its time'],
       ['other names for times', lines(...reader(1, 300)).replaceAll('"time"', '"ts"'), 'found an event without a time; rename ts to time'],
       ['another format', edn('1 :type :invoke :f :read :time 5'), 'other 0: its format is jepsen-edn, but that of h is jepsen-json'],
-    ])('is refused with %s', (_, text, message) => {
+    ])('is rejected with %s', (_, text, message) => {
       expect(merged(lines(...writer), text)).toContain(message)
     })
 
-    it('is not streamed', () => {
+    it('cannot be streamed', () => {
       expect(judged(lines(...writer), { stream: true, merge: [saved(lines(...reader(1, 300)), 'other')] })).toContain(
         'option files are merged as a whole',
       )
@@ -297,18 +297,18 @@ describe('the order of events', () => {
 describe('events without processes', () => {
   const held = lines([undefined, 'invoke', 'acquire', null], [undefined, 'ok', 'acquire', null])
 
-  it('are taken for one client, which is said', () => {
+  it('are treated as one client, and the result reports it', () => {
     const { path } = saved(held.replaceAll('acquire', 'write'))
     expect(verifyFile(path)).toMatchObject({ isOneClient: true, judgements: [{ verdict: 'holds' }] })
   })
 
-  it('are refused where it matters who does what', () => {
+  it('are rejected if the specification depends on processes', () => {
     expect(judged(held, { spec: mutex as unknown as Spec })).toContain('h: the events have no process, which the check of a mutex needs')
   })
 })
 
-describe('the unit of times', () => {
-  /** Overwritten for 3 s, 1 is read; an operation takes 4 ms. */
+describe('the time unit', () => {
+  /** A read returns 1 three seconds after it was overwritten. Each operation takes 4 ms. */
   const stale = (start: number, unit: number): string =>
     lines(
       ...(
@@ -334,12 +334,12 @@ describe('the unit of times', () => {
     ['dates', dated, {}],
     ['milliseconds since 1970, as texts', stale(1_766_000_000_000, 1).replace(/"time":(\d+)/g, '"time":"$1"'), {}],
     ['dates without a zone, which need no unit', dated.replaceAll('Z"', '"'), { timeUnit: 'ms' }],
-  ] as const)('is found: %s', (_, text, options) => {
+  ] as const)('is determined for %s', (_, text, options) => {
     expect(judged(text, { ...within(2.9), ...options })).toBe('violated of 3')
     expect(judged(text, { ...within(3.1), ...options })).toBe('holds of 3')
   })
 
-  it('is that of every digit of a date, in its zone', () => {
+  it('preserves the nanoseconds and the zone of a date', () => {
     const times = (...given: string[]): unknown =>
       readText(
         given.map((time, process) => `${JSON.stringify({ process, type: 'invoke', f: 'read', value: null, time })}\n`).join(''),
@@ -349,7 +349,7 @@ describe('the unit of times', () => {
     ])
   })
 
-  it('cannot be told of dates among numbers, nor of other texts', () => {
+  it('rejects dates mixed with numbers, and invalid dates', () => {
     const mixed = `${dated}${lines([2, 'invoke', 'read', null, 1_766_000_004_000])}`
     expect(judged(mixed)).toContain('h:7:1: found the time 1766000004000, expected one as in the events before')
     const expected = 'expected nanoseconds as a number, or a date such as'
@@ -357,7 +357,7 @@ describe('the unit of times', () => {
     expect(judged(dated.replace('2025-12-', '2025-13-'))).toContain(expected)
   })
 
-  it('leaves open what depends on it where nobody can tell', () => {
+  it('makes duration-based levels inapplicable if it is ambiguous', () => {
     const text = stale(1_766_000_000_000_000, 1000)
     expect(judged(text, within(2.9))).toBe('inapplicable of 3')
     expect(judged(text)).toBe('violated of 3')
@@ -365,11 +365,11 @@ describe('the unit of times', () => {
     expect(verifyFile(path, within(1)).judgements[0]?.decision).toMatchObject({ reason: expect.stringContaining('--time-unit us') })
   })
 
-  it('leaves open whether a read is stale where there are no times', () => {
+  it('makes bounded staleness inapplicable if there are no times', () => {
     expect(judged(stale(0, 1).replace(/,"time":\d+/g, ''), within(1))).toBe('inapplicable of 3')
   })
 
-  it('counts for leases', () => {
+  it('affects when a lease expires', () => {
     const text = lines(
       [0, 'invoke', 'acquire', 5000, 0],
       [0, 'ok', 'acquire', null, 2],

@@ -1,4 +1,4 @@
-/** Opens the history in a file, or in several that have a part of it each, with its events in the order in which they happened. */
+/** Opens a history stored in one file, or merged from several, and yields its events in chronological order. */
 import { statSync } from 'node:fs'
 import { HistoryError } from '../../core/history-error.ts'
 import type { OptionNames } from '../../core/history-options.ts'
@@ -15,9 +15,9 @@ import type { TieBreaker } from './ties.ts'
 import { watched } from './watched.ts'
 
 export interface ReadFileOptions extends Partial<ReadOptions> {
-  /** Further files of the same history, such as one of each client. Their events are put in order by their times. */
+  /** Further files of the same history, such as one per client. All events are sorted by time. */
   readonly merge?: readonly FilePart[]
-  /** How much of the history is read, from 0 to 1, and how many events that were. */
+  /** Called after each chunk with the fraction read, from 0 to 1, and the number of events so far. */
   readonly onProgress?: (share: number, events: number) => void
 }
 
@@ -27,38 +27,40 @@ export interface HistoryFiles extends OpenHistory {
   readonly file: string
   readonly times: TimesRead
   readonly ties: TieBreaker
-  /** What is known once all events are read. */
+  /** Returns facts about the history. They are final only after all events have been read. */
   readonly found: () => FoundInFiles
   /** @throws HistoryError for a read without its result */
   readonly requireReads: () => void
   /**
-   * @param isWhole whether all events are read
-   * @throws HistoryError for a value or a process that the events lack, and that the specification needs
+   * Checks that the events have the values and processes that a specification needs.
+   * @param isWhole whether all events have been read
+   * @throws HistoryError if one is missing
    */
   readonly requireFor: (spec: Spec, reading: Reading, isWhole: boolean) => void
 }
 
 export interface FoundInFiles {
-  /** Whether the events stood in another order, and were put in that of their times. */
+  /** Whether the events had to be sorted by time. */
   readonly isSorted: boolean
-  /** Whether no event says its process. */
+  /** Whether no event has a process. */
   readonly isOneClient: boolean
-  /** What is wrong with the first event that has no time. */
+  /** The error for the first event without a time; null if all have one. */
   readonly timeless: HistoryError | null
-  /** Whether every event has an index, and these rise. */
+  /** Whether every event has an index, and the indexes increase. */
   readonly hasIndexes: boolean
-  /** Whether a file that was streamed has events with equal times that only sorting it by index can order. */
+  /** Whether a streamed file has equal times that only sorting by index could order. */
   readonly needsIndexOrder: boolean
 }
 
-/** What errors and verdicts call a history. */
+/** Returns the name of a history in errors and verdicts, such as `a.jsonl + b.jsonl`. */
 export function historyName(path: string, { file = path, merge = [] }: ReadFileOptions): string {
   return [file, ...merge.map((part) => part.file)].join(' + ')
 }
 
 /**
- * @param streams whether events are passed on as they are read; those in another order than that of time are then an error
- * @throws HistoryError that names the file and the place in it
+ * Opens a history, merging `options.merge` into it.
+ * @param streams whether to yield events as they are read, in which case an unsorted file is an `OrderError`
+ * @throws HistoryError with the file and the source location
  */
 export function openHistoryFiles(
   path: string,
@@ -159,7 +161,7 @@ export function describeUnusedOptions(options: readonly (readonly [flag: string,
   return options.flatMap(([flag, isUnused, reason]) => (isUnused ? [`The option ${flag} has no effect: ${reason}.`] : []))
 }
 
-/** What was set aside in the parts of one history; of several, with the file that the first line is in. */
+/** Sums the skipped lines of all files. If there are several files, the first skipped line names its own. */
 function together(parts: readonly { readonly file: string; readonly setAside: SetAside | null }[]): SetAside | null {
   const found = parts.flatMap(({ file, setAside }) => (setAside === null ? [] : [{ file, ...setAside }]))
   const [first] = found

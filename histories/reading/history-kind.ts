@@ -1,4 +1,4 @@
-/** Tells histories of transactions from those of single operations, by how they begin. */
+/** Distinguishes histories of transactions from histories of single operations. */
 import { requireOptions } from '../../core/history-options.ts'
 import { isList } from '../../core/value.ts'
 import type { Value } from '../../properties/index.ts'
@@ -7,12 +7,16 @@ import { openFile, type ReadOptions, readOptionNames, recognizeModel } from './r
 
 export type HistoryKind = 'operations' | 'transactions'
 
-/** How many events are looked at: the first ones may have no value that tells. */
+/** The most events to inspect. The first ones may have no value. */
 const eventsMax = 1000
 
 /**
- * @param path of the file; errors call it by `options.file`, or by its path
- * @throws HistoryError for a file that is no history
+ * Detects from its first events whether a file holds transactions or single operations.
+ * @param path the file to read; errors name it by `options.file` if that is set
+ * @throws HistoryError if the file is not a history
+ *
+ * @example
+ * const result = historyKind(path) === 'transactions' ? verifyTransactionsFile(path) : verifyFile(path)
  */
 export function historyKind(path: string, options: Partial<ReadOptions> = {}): HistoryKind {
   requireOptions('historyKind', options, readOptionNames)
@@ -24,7 +28,7 @@ export function historyKind(path: string, options: Partial<ReadOptions> = {}): H
   let isEmpty = false
   for (const { value } of events) {
     if (isTransaction(value)) return 'transactions'
-    // A transaction without steps tells nothing, unless there are no others.
+    // An empty list counts as a transaction only if no other value decides.
     const isNothing = isList(value) && value.length === 0
     isEmpty ||= isNothing
     if ((value !== null && !isNothing) || ++seen === eventsMax) return 'operations'
@@ -32,7 +36,7 @@ export function historyKind(path: string, options: Partial<ReadOptions> = {}): H
   return isEmpty ? 'transactions' : 'operations'
 }
 
-/** Steps named as Elle names them; those that are spelled out, `read` and `write`, are of Knossos' multi-register. */
+/** Whether a value is a list of Elle's steps (`r`, `w`, `append`). Steps called `read` and `write` belong to Knossos's multi-register. */
 export function isTransaction(value: Value): boolean {
   return isList(value) && value.length > 0 && value.every((step) => isList(step) && /^:?(r|w|append)$/.test(String(step[0])))
 }

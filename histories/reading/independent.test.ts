@@ -9,8 +9,8 @@ const edn = (...events: string[]): string =>
     })
     .join('\n')
 
-describe('tuples [key value]', () => {
-  it('are split where reads of a key show what they are', () => {
+describe('[key value] tuples', () => {
+  it('are split if keyed reads identify them', () => {
     const { history, independent } = readText(
       edn(
         '0 invoke write [7 1]',
@@ -32,7 +32,7 @@ describe('tuples [key value]', () => {
     ])
   })
 
-  it('are split in JSON and in logs too, and beside a nemesis', () => {
+  it('are split in JSON and logs too, and despite nemesis events', () => {
     const json =
       '{"process":0,"type":"invoke","f":"read","value":["a",null]}\n{"process":"nemesis","type":"info","f":"start","value":3}\n{"process":0,"type":"ok","f":"read","value":["a",1]}'
     expect(shortly(readText(json).history)).toEqual(['0 invoke read null of "a"', '0 ok read 1 of "a"'])
@@ -48,20 +48,20 @@ describe('tuples [key value]', () => {
     ['a single event', ['0 invoke read [1 nil]']],
     ['two writes of a transaction', ['0 invoke txn [[:w :x 1] [:w :y 1]]', '0 ok txn [[:w :x 1] [:w :y 1]]']],
     ['transactions', ['0 invoke txn [[:r :x nil] [:w :y 1]]', '0 ok txn [[:r :x 1] [:w :y 1]]']],
-  ])('are not what %s are', (_, events) => {
+  ])('are not detected in %s', (_, events) => {
     const { history, independent } = readText(edn(...events))
     expect(independent).toBe(false)
     expect(history.every(({ key }) => key === undefined)).toBe(true)
   })
 
-  it('are split or left as they are where the options say so', () => {
+  it('are split or kept as the independent option requests', () => {
     const cas = edn('0 invoke cas [1 2]', '0 ok cas [1 2]')
     expect(shortly(readText(cas, { independent: true }).history)).toEqual(['0 invoke cas 2 of 1', '0 ok cas 2 of 1'])
     const keyed = edn('0 invoke read [1 nil]', '0 ok read [1 2]')
     expect(shortly(readText(keyed, { independent: false }).history)).toEqual(['0 invoke read [1,null]', '0 ok read [1,2]'])
   })
 
-  it('are not a question in formats without them', () => {
+  it('are reported as null in formats without them', () => {
     expect(readText('# queue\nenq 1 0 5\n').independent).toBeNull()
   })
 
@@ -69,7 +69,7 @@ describe('tuples [key value]', () => {
     ['0 invoke write 3', 'found the value 3, expected a tuple [key value] as in the events before'],
     ['1 ok read [8 3]', 'found the key 8, expected 7 as in its invocation (line 1)'],
     ['1 ok read 3', 'found the value 3, expected a tuple [key value] as in the events before'],
-  ])('that do not go on with %s are an error that names the line and the option', (event, message) => {
+  ])('followed by %s give an error that names the line and the option', (event, message) => {
     const tuples = Array.from({ length: 1200 }, (_, i) => `${2 + (i >> 1)} ${i % 2 ? 'ok' : 'invoke'} read [7 nil]`)
     expect(errorOf(() => readText(edn('1 invoke read [7 nil]', ...tuples, event)))).toBe(
       `history-events h:1202:1: ${message}; if these values are not tuples, add --no-independent`,

@@ -1,17 +1,17 @@
 /**
- * Histories of several independent objects, as Jepsen's `independent` writes them: every value is a tuple `[key value]`.
- * Whether a file is one is told from its first events, cautiously: the arguments of a compare-and-set look the same.
+ * Detects histories written by Jepsen's `independent` generator, in which every value is a `[key value]` tuple. Detection uses the first
+ * events and is conservative, because the argument of a compare-and-set looks the same.
  */
 import { equal, isList } from '../../core/value.ts'
 import type { Value } from '../../properties/index.ts'
 import type { RawEvent } from '../formats/raw-event.ts'
 
-/** How many events are looked at. */
+/** The most events that detection inspects. */
 export const independentEvents = 1000
 
-/** Collects evidence event by event. */
+/** Detects tuples. It needs one event that cannot be a compare-and-set: a nested list, or a read of `[key nil]`. */
 export class TupleEvidence {
-  /** Every client event so far can be a tuple. */
+  /** Whether every client event so far could be a tuple. */
   possible = true
   #events = 0
   #telling = false
@@ -20,7 +20,7 @@ export class TupleEvidence {
   add(event: RawEvent): void {
     const { process, type, value } = event
     if (isNemesis(process) || (process === -1 && type === 'info')) return
-    // What failed may say why instead of what.
+    // A failed operation may carry an error in place of its value.
     if ((type === 'info' || type === 'fail') && !isList(value)) return
     if (!isTuple(value) || !isScalar(value[0])) {
       this.possible = false
@@ -32,13 +32,13 @@ export class TupleEvidence {
     else if (this.#open.has(process) && !equal(this.#open.get(process), value[0])) this.possible = false
   }
 
-  /** Whether the values are tuples, as far as has been seen. */
+  /** Whether the events so far show that values are tuples. */
   get tuples(): boolean {
     return this.possible && this.#telling && this.#events >= 2
   }
 }
 
-/** What is not a client: it disturbs the system and only reports. */
+/** Whether a process is Jepsen's fault injector rather than a client. */
 export function isNemesis(process: Value | undefined): boolean {
   return process === 'nemesis' || process === ':nemesis'
 }

@@ -1,4 +1,4 @@
-/** Several files with a part of one history each: they are read alike, and their events have processes and times that fit together. */
+/** Reads several files as parts of one history, with a common format and clock and disjoint processes. */
 import { HistoryError } from '../../core/history-error.ts'
 import type { HistoryEvent, Value } from '../../properties/index.ts'
 import { ReadNotes } from '../formats/read-notes.ts'
@@ -7,15 +7,15 @@ import type { IndexedEvent } from './event-order.ts'
 import { fileChunks } from './file-chunks.ts'
 import { type OpenFile, openFile, type ReadOptions } from './read.ts'
 
-/** Of one history: the path of a file, and what errors call it. */
+/** One file of a merged history: its path, and its name in error messages. */
 export interface FilePart {
   readonly path: string
   readonly file: string
 }
 
 /**
- * Opens the files by what the beginnings of all of them show, and with one clock.
- * @throws HistoryError where they cannot be parts of one history
+ * Probes the start of every file, then opens all with the same format, tuple setting and clock.
+ * @throws HistoryError if their formats or time units differ
  */
 export function openParts(
   parts: readonly FilePart[],
@@ -46,7 +46,10 @@ export function openParts(
   }
 }
 
-/** All their events, file by file. */
+/**
+ * Reads all events, file by file.
+ * @throws HistoryError if an event has no time, or a process occurs in two files
+ */
 export function eventsOfParts(
   parts: readonly FilePart[],
   opens: readonly OpenFile[],
@@ -58,7 +61,7 @@ export function eventsOfParts(
     const part = parts[i] as FilePart
     const { file } = part
     for (const read of eventsOf(open)) {
-      // A file without processes is one client, which has a new process after a crash.
+      // A file without processes is one client, named after the file. It gets a new process after a crash.
       const event = open.clients.isOneClient ? { ...read, process: `${file}${read.process || ''}` } : read
       const process = String(event.process)
       const before = partOf.get(process)
@@ -76,7 +79,7 @@ export function eventsOfParts(
   return events
 }
 
-/** The unit that some of the files show, where no other contradicts it. */
+/** Returns the time unit inferred from any of the files. Throws if another file contradicts it. */
 function unitOf(looks: readonly (OpenFile & { readonly file: string })[]): TimeUnit {
   const timed = looks.filter(({ times }) => !times.areMissing)
   const sure = timed.find(({ times }) => times.unit !== 'ns') ?? timed[0]

@@ -1,6 +1,6 @@
 /**
- * Events without a value. Nothing is wrong with those of a lock; but a read without its result would say nothing, and a write without its
- * argument would write null.
+ * Tracks events without a `value`, to reject them once the specification is known. Lock operations need none, but a read without a result
+ * would check nothing, and a write without an argument would write null.
  */
 import type { Reading } from '../../core/history-options.ts'
 import type { HistoryError, Spec } from '../../properties/index.ts'
@@ -10,11 +10,14 @@ import { quoted } from '../formats/text-source.ts'
 
 export class MissingValues {
   readonly #refuse: (raw: RawEvent, message: string) => HistoryError
-  /** By operation: the first call without a value, the first whose completion has none either, and the first such completion. */
+  /**
+   * By operation name: the first call without a value, the first such call whose completion has none either, and the first `ok` without
+   * one.
+   */
   readonly #calls = new Map<string, RawEvent>()
   readonly #arguments = new Map<string, RawEvent>()
   readonly #results = new Map<string, RawEvent>()
-  /** By process: calls without a value that have not completed. */
+  /** The open calls without a value, by process. */
   readonly #open = new Map<number | string, readonly [f: string, raw: RawEvent]>()
 
   constructor(refuse: (raw: RawEvent, message: string) => HistoryError) {
@@ -35,14 +38,15 @@ export class MissingValues {
     if (raw.value === undefined && raw.type !== 'fail' && call !== undefined && !this.#arguments.has(f)) this.#arguments.set(f, call)
   }
 
-  /** @throws HistoryError for a read that returned no value; there is no object of which it need not */
+  /** @throws HistoryError for a completed `read` without a value, which is an error under every specification */
   requireReads(): void {
     this.#requireResults((f) => f === 'read')
   }
 
   /**
-   * @param isWhole whether all events are read, so that open calls stay open
-   * @throws HistoryError for the first value that is missing and that the specification needs
+   * Checks that no value that the specification needs is missing.
+   * @param isWhole whether all events have been read, so that open calls will never complete
+   * @throws HistoryError for the first missing value
    */
   requireFor(spec: Spec, { nil }: Reading, isWhole: boolean): void {
     this.requireReads()
@@ -50,7 +54,7 @@ export class MissingValues {
     const unnamed = new Map([...(isWhole ? this.#open.values() : []), ...this.#arguments])
     for (const [f, call] of this.#calls) {
       const raw = nil === 'unknown' && repeatsArgument(spec, f) ? unnamed.get(f) : call
-      // Specifications whose functions take no more than the state and an argument need one.
+      // An operation whose function takes exactly the state and an argument requires that argument.
       if (raw !== undefined && spec.operations[f]?.length === 2)
         throw this.#refuse(raw, `found a ${f} without a value; add its argument, null if that is null`)
     }

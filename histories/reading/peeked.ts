@@ -1,9 +1,9 @@
 import type { HistoryEvent, Value } from '../../properties/index.ts'
 
-/** How many events are looked at to tell what kind of object they are about. */
+/** The most events that are inspected to infer the specification. */
 const peekedMax = 1000
 
-/** Events of which the first can be seen before they are asked for. */
+/** An event stream whose first events can be inspected without consuming them. `onEvent` is called for each event that is consumed. */
 export class Peeked implements Iterable<HistoryEvent<Value>> {
   readonly head: HistoryEvent<Value>[] = []
   readonly #rest: Iterator<HistoryEvent<Value>>

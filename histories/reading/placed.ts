@@ -1,8 +1,8 @@
 import { HistoryError } from '../../core/history-error.ts'
 
 /**
- * Errors of the oracles name the event; people need the file as well, and its line.
- * @param lineOf the line of an event, where the reader can tell it
+ * Calls `run`, and prefixes any `HistoryError` with the file name. If the error refers to an event, its line replaces the event index.
+ * @param lineOf returns the line of an event, if it can be determined
  */
 export function placed<T>(file: string, run: () => T, lineOf?: (event: number) => number | undefined): T {
   try {

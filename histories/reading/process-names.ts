@@ -1,4 +1,4 @@
-/** The names of the processes of a history that is being recorded: none is given out twice, nor a number that is another's name. */
+/** Allocates unique process IDs for a recorder. The number 1 and the string "1" count as the same ID. */
 export class ProcessNames {
   readonly #known = new Set<string>()
   #next = 0
@@ -12,7 +12,7 @@ export class ProcessNames {
     return process
   }
 
-  /** A number; for a client with a name, the name and a number. */
+  /** Allocates an unused ID: `name/N` for a client with a name, otherwise a number. */
   fresh(client: number | string | undefined): number | string {
     for (;;) {
       const process = typeof client === 'string' ? `${client}/${this.#next++}` : this.#next++

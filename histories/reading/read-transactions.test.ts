@@ -15,13 +15,13 @@ function read(text: string, options: ReadTransactionsOptions = {}): ReadTransact
   return readTransactions([Buffer.from(text)], { file: 'h', ...options })
 }
 
-/** One transaction after another, each of the steps of one line. */
+/** A serial history with one transaction per argument. */
 function edn(...steps: readonly string[]): string {
   return steps.map((step) => `{:type :invoke, :f :txn, :value [${step}]}\n{:type :ok, :f :txn, :value [${step}]}\n`).join('')
 }
 
 describe('the transactions of a file', () => {
-  it('are those of its clients, with positions, from the first event to the last', () => {
+  it('exclude nemesis events, and carry the positions of their first and last events', () => {
     const { format, model, table, events, annotations } = read(
       [
         '{:process 0, :type :invoke, :f :txn, :value [[:append :x 1] [:r :x nil]]}',
@@ -58,18 +58,18 @@ describe('the transactions of a file', () => {
     ['no events', '[]', 'rw-register'],
     ['lists that are written', edn('[:w 1 [2]]', '[:r 1 [2]]'), 'rw-register'],
     ['a format of registers', 'w 1 2\n', 'rw-register'],
-  ])('are of a model that is told by %s', (_, text, model) => {
+  ])('get their model from %s', (_, text, model) => {
     expect(read(text).model).toBe(model)
   })
 
-  it('are read alike from JSON, without f, and without processes', () => {
+  it('are read the same from JSON without f and without processes', () => {
     const values = '[["append",1,2],["r",1,[2]]]'
     const { format, model, table } = read(`[{"type":"invoke","value":${values}},\n{"type":"ok","value":${values}}]`)
     expect([format, model, table.count]).toEqual(['jepsen-json', 'list-append', 1])
     expect(transactionOf(table, 0).steps).toEqual(transactionOf(read(edn('[:append 1 2] [:r 1 [2]]')).table, 0).steps)
   })
 
-  it('are refused where they are of several objects, whose keys have the same names', () => {
+  it('are rejected if they belong to several objects', () => {
     const event = (key: number, type: string, step: string): string =>
       `{:process ${key}, :type :${type}, :f :txn, :value [${step}], :key ${key}}`
     const text = [event(5, 'invoke', '[:w :x 1]'), event(5, 'ok', '[:w :x 1]'), event(6, 'invoke', '[:r :x nil]')].join('\n')
@@ -78,21 +78,21 @@ describe('the transactions of a file', () => {
     expect(() => read(text.replaceAll('6', '5'))).not.toThrow()
   })
 
-  it('have no positions where the file says no times', () => {
+  it('have no positions if the format has no times', () => {
     const { table } = read('w(1,1,0,0)\nr(1,1,1,1)\n')
     expect(table.hasTimes).toBe(false)
     expect([...table.began, ...table.ended]).toEqual([-1, -1, -1, -1])
     expect(table.sessions).toEqual([0, 1])
   })
 
-  it('start from the initial value that the format has, unless told otherwise', () => {
+  it("start from the format's initial value unless the option overrides it", () => {
     expect(Array.from(read('r(1,0,0,0)\nr(1,5,0,0)\n').table.version)).toEqual([initialVersion, 0])
     expect(Array.from(read('r(1,0,0,0)\nr(1,5,0,0)\n', { initial: 5 }).table.version)).toEqual([0, initialVersion])
     expect(Array.from(read(edn('[:r 1 0]')).table.version)).toEqual([0])
     expect(Array.from(read(edn('[:r 1 0]'), { initial: 0 }).table.version)).toEqual([initialVersion])
   })
 
-  it('may come from a file that gzip has packed, and tell how far they are', () => {
+  it('may be gzipped, and report progress', () => {
     const path = join(folder, 'h.edn')
     const text = edn(...Array.from({ length: 30_000 }, (_, i) => `[:append 1 ${i}]`))
     writeFileSync(path, text)
@@ -138,13 +138,13 @@ describe('the transactions of a file', () => {
       'history-events h: the transaction of event 2 reads 2 of key 1, expected a list, because the key is appended to',
     ],
     ['no text', '{:type :invoke, :f :txn, :value [[:append 1 2', {}, 'history-syntax h:1:34: the file ends'],
-  ])('that are %s are refused with the place', (_, text, options, message) => {
+  ])('that are %s are rejected with a location', (_, text, options, message) => {
     const error = errorOf(() => read(text, options))
     expect(error.startsWith(message) ? message : error).toBe(message)
     expect(error).not.toContain('\n')
   })
 
-  it('are refused with the name of the file that is missing', () => {
+  it('are rejected with the file name if the file is missing', () => {
     expect(errorOf(() => readTransactionsFile(join(folder, 'none'), { file: 'none' }))).toBe(
       'history-syntax cannot read none: no such file',
     )

@@ -1,4 +1,4 @@
-/** Reads the transactions of a file of any known format into a table, while the file comes in: its events are not held. */
+/** Reads transactions in any supported format into a table. Events are streamed unless they must be sorted. */
 import { HistoryError } from '../../core/history-error.ts'
 import { type OptionNames, optionsIn, requireOptions } from '../../core/history-options.ts'
 import { equal, isList, showValue } from '../../core/value.ts'
@@ -16,13 +16,13 @@ import type { Mended } from './repairs.ts'
 import { findTieBounds, type TieBreaker } from './ties.ts'
 import { watched } from './watched.ts'
 
-/** Of what the transactions read and write: lists that they append to, or registers that they write. */
+/** The data type that transactions operate on: append-only lists or read-write registers. */
 export type TransactionModel = 'list-append' | 'rw-register'
 
 export interface ReadTransactionsOptions extends ReadFileOptions {
-  /** Instead of what the first write is. */
+  /** Overrides the model, which is otherwise inferred from the first write. */
   readonly model?: TransactionModel
-  /** The value of registers before anything is written, besides null; instead of what the format means. */
+  /** The initial value of registers, in addition to null. Overrides the format's default. */
   readonly initial?: Value
 }
 
@@ -36,7 +36,7 @@ export interface ReadTransactions {
   readonly format: FormatName
   readonly model: TransactionModel
   readonly table: TransactionTable
-  /** How many events of clients the file has, and how many of the nemesis and its like. */
+  /** The numbers of client events and of annotations, such as nemesis events. */
   readonly events: number
   readonly annotations: number
   readonly setAside: SetAside | null
@@ -46,9 +46,13 @@ export interface ReadTransactions {
 }
 
 /**
- * Reads a whole file, also one packed by gzip; of a file that says no times, the table has none.
- * @param path of the file; errors call it by `options.file`, or by its path
+ * Reads the transactions of a file, which may be gzipped. If the format has no times, neither does the table.
+ * @param path the file to read; errors name it by `options.file` if that is set
  * @throws HistoryError that names the file, and the line or the event
+ *
+ * @example
+ * const { table } = readTransactionsFile('history.edn')
+ * judgeIsolation(table, { levels: ['serializable'] })
  */
 export function readTransactionsFile(path: string, options: ReadTransactionsOptions = {}): ReadTransactions {
   requireOptions('readTransactionsFile', options, transactionOptionNames)
@@ -73,13 +77,18 @@ export function readTransactionsWith(
     const streamed = options.merge?.length ? null : attempt(true)
     if (streamed?.isExact) return streamed
   } catch (error) {
-    // Only events that are held can be put in order.
+    // The file is unsorted, so read it again into memory.
     if (!(error instanceof OrderError)) throw error
   }
   return attempt(false)
 }
 
-/** The same of a history that comes in chunks. */
+/**
+ * Like `readTransactionsFile`, for a history given as chunks of bytes.
+ *
+ * @example
+ * const { table } = readTransactions([Buffer.from('w(1,1,0,0)\nr(1,1,1,1)\n')], { file: 'example' })
+ */
 export function readTransactions(
   chunks: Iterable<Uint8Array>,
   options: Omit<ReadTransactionsOptions, 'onProgress' | 'merge'> & ReadOptions,
@@ -120,7 +129,7 @@ function transactionsIn(open: OpenHistory, options: ReadTransactionsOptions, fil
   })
 }
 
-/** @throws HistoryError `history-operation` where transactions are of several objects, whose keys would be taken for the same */
+/** @throws HistoryError `history-operation` if the transactions belong to several objects, whose keys would be confused */
 function* ofOneObject(events: Iterable<HistoryEvent<Value>>): Generator<HistoryEvent<Value>> {
   let object: Value | undefined
   for (const event of events) {
@@ -137,7 +146,7 @@ function* ofOneObject(events: Iterable<HistoryEvent<Value>>): Generator<HistoryE
   }
 }
 
-/** Tells what the transactions are of, and that all are of the same. */
+/** Infers the transaction model, and checks that all transactions agree with it. */
 class ModelEvidence {
   readonly #named: TransactionModel | undefined
   #shown: TransactionModel | undefined

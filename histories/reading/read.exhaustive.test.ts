@@ -4,7 +4,7 @@ import type { FormatName } from '../formats/formats.ts'
 import { errorOf, readText, shortly } from '../testing/read-text.ts'
 import { openHistory, readHistory } from './read.ts'
 
-/** One small history of each format, with characters of several bytes and lines that are no events. */
+/** One small history per format, with multi-byte characters and lines that are not events. */
 const samples: Record<string, { format: FormatName; model: string | null; text: string; events: string[] }> = {
   'EDN, one map a line': {
     format: 'jepsen-edn',
@@ -156,7 +156,7 @@ describe.each(Object.entries(samples))('%s', (_, { format, model, text, events }
     expect(told).toBe(model)
   })
 
-  it('reads the same however the file was saved', () => {
+  it('reads the same with any encoding and line ending', () => {
     const lines = text.replaceAll('\r\n', '\n').replace('\ufeff', '')
     const utf16 = Buffer.from(`\ufeff${lines}`, 'utf16le')
     const saved = {
@@ -196,24 +196,24 @@ describe.each(Object.entries(samples))('%s', (_, { format, model, text, events }
       ).toEqual(expected)
   })
 
-  it('reads the same beyond the part that is looked at first, in chunks of any size', () => {
+  it('reads the same beyond the detection window, in chunks of any size', () => {
     const padding = `${format === 'polylin' || format === 'limo' || format === 'jepsen-log' ? '\n' : ' '.repeat(7)}`.repeat(20_000)
     const bytes = Buffer.from(format === 'jepsen-edn' || format.endsWith('json') ? text.replace(/\n/, `\n${padding}`) : text + padding)
     for (const size of [1, 4099]) expect(plain(readHistory(cut(bytes, size), { file: 'h' }).history), `chunks of ${size}`).toEqual(expected)
   })
 })
 
-describe('a damaged event above all others', () => {
+describe('a damaged first event', () => {
   it.each([
     ['plume', 'w(1,NaN,0,0)\nw(2,3,0,0)\nr(2,3,1,0)\n', 'h:1:1: found w(1,NaN,0,0), expected'],
     ['awdit', 'r 1 #REF!\nw 1 1\n-----\nr 1 1\n', 'h:1:1: found r 1 #REF!, expected'],
     ['limo', '[3] cal push(1)\n[1] call push(1)\n[1] return\n', 'h:1:1: found [3] cal push(1), expected'],
-  ])('is no title: %s', (_, text, message) => {
+  ])('is not mistaken for a title: %s', (_, text, message) => {
     expect(errorOf(() => [...readText(text).history])).toContain(message)
   })
 })
 
-describe('a file that is no history', () => {
+describe('a file that is not a history', () => {
   const list = 'jepsen-edn ({:process 0, :type :invoke, :f :write, :value 1}), jepsen-json ('
   it.each([
     ['', `h:1:1: the file is empty, expected a history; the formats are ${list}`],
@@ -223,7 +223,7 @@ describe('a file that is no history', () => {
       '{\n  "schema": 1,\n  "model": "raft",\n  "steps": []\n}',
       'h:1:1: this is a trace of a model, not a recorded history; show it with counterpoint show',
     ],
-  ])('%j is refused in one line', (text, message) => {
+  ])('%j is rejected with a one-line error', (text, message) => {
     const error = errorOf(() => readText(text))
     expect(error).toContain(`history-syntax ${message}`)
     expect(error).not.toContain('\n')
@@ -231,7 +231,7 @@ describe('a file that is no history', () => {
 })
 
 describe('the order of events', () => {
-  it('is that of time but in formats that say no times', () => {
+  it('is chronological except in formats without times', () => {
     const timed = Object.values(samples).map(({ format, text }) => [format, readText(text).timed])
     expect(timed.filter(([, isTimed]) => isTimed === false).map(([format]) => format)).toEqual(['plume', 'awdit'])
     expect(timed.length).toBeGreaterThan(10)
@@ -250,7 +250,7 @@ describe('the source of a history', () => {
     ['is not read on', '{:process 0 :type :invoke :f :read}\n'.repeat(3)],
     ['has an error', '{:process 0 :type :wrong :f :read}\n'],
     ['is of no format', '???\n'],
-  ])('is closed where the history %s', (_, text) => {
+  ])('is closed if the history %s', (_, text) => {
     let isClosed = false
     function* chunks(): Generator<Uint8Array> {
       try {
@@ -267,7 +267,7 @@ describe('the source of a history', () => {
 })
 
 describe('a large file', () => {
-  it('of JSON lines with a broken one is not read to its end', () => {
+  it('of JSON lines stops being read at a malformed line', () => {
     let produced = 0
     function* chunks(): Generator<Uint8Array> {
       const lines = '{"process":0,"type":"invoke","f":"read"}\n{"process":0,"type":"ok","f":"read"}\n'.repeat(2000)
@@ -288,7 +288,7 @@ describe('a large file', () => {
     LiMo: (i) => `[${i >> 1}] ${i % 2 ? 'return' : `call push(${i >> 1})`}\n`,
   }
 
-  it.each(Object.keys(lines))('of %s is read in little memory', (kind) => {
+  it.each(Object.keys(lines))('of %s is read in bounded memory', (kind) => {
     const line = lines[kind] as (i: number) => string
     const chunkEvents = 10_000
     const chunksMax = 36
@@ -301,7 +301,7 @@ describe('a large file', () => {
       if (kind.startsWith('a')) yield Buffer.from(kind.endsWith('log') ? '' : ']')
     }
     const { events } = openHistory(chunks(), { file: 'h' })
-    // What is looked at first is a small part.
+    // Format detection reads only the first chunks.
     expect(produced).toBeLessThan(5)
     const before = process.memoryUsage().heapUsed
     let count = 0

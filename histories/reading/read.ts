@@ -1,4 +1,9 @@
-/** Reads recorded histories of any known format; of large files, event by event, as they are asked for. */
+/**
+ * Reads recorded histories in any supported format, either completely or as a lazy stream of events.
+ *
+ * The pipeline: detect the format, parse raw events, inspect their non-standard fields, infer tuples and the time unit from the first
+ * events, validate each event, and arrange events with equal times.
+ */
 import { type OptionNames, requireOptions } from '../../core/history-options.ts'
 import type { History, HistoryEvent, Reading, Value } from '../../properties/index.ts'
 import { awditEvents } from '../formats/awdit.ts'
@@ -29,17 +34,17 @@ import type { Mended } from './repairs.ts'
 import { TieBreaker } from './ties.ts'
 
 export interface ReadOptions {
-  /** What errors call the history, usually the name of its file. */
+  /** The name of the history in error messages, usually its file name. */
   readonly file: string
-  /** Instead of what the file looks like. */
+  /** Overrides format detection. */
   readonly format?: FormatName
   /** Whether two operations overlap if one ends at the time when the other begins; by default they do. */
   readonly ties?: Ties
-  /** Whether values are tuples `[key value]` of several objects; by default the first events decide. */
+  /** Whether values are `[key value]` tuples of several objects. By default this is detected from the first events. */
   readonly independent?: boolean
-  /** Of the times; by default nanoseconds, but for times since 1970 whose size shows another. */
+  /** The unit of `time`. By default nanoseconds, unless the times are Unix timestamps in another unit. */
   readonly timeUnit?: TimeUnit
-  /** Whether a process that goes on after an `info` is another one from there on; by default that is an error. */
+  /** Gives a process that continues after an `info` a new ID. By default that is an error. */
   readonly renumber?: boolean
 }
 
@@ -52,43 +57,44 @@ export const readOptionNames: OptionNames<ReadOptions> = {
   renumber: true,
 }
 
+/** A history that is being read. `line`, `annotations`, `setAside`, `mended` and `warnings` reflect the events consumed so far. */
 export interface OpenHistory {
   readonly format: FormatName
-  /** What the file says that it is a history of, by the name of a specification; `null` where it does not say. */
+  /** The name of the specification that the file indicates; null if there is none. */
   readonly model: string | null
-  /** How the programs that write this format mean what it leaves open. */
+  /** The format's default meaning of failures, nil and the initial state. */
   readonly reading: Reading
-  /** Whether the order of events is that of time; else it says nothing of events of two processes. */
+  /** Whether events are in real-time order. Otherwise only the events of each process are ordered. */
   readonly timed: boolean
-  /** The clients' events, each checked as it is asked for; can be iterated once. */
+  /** The client events, parsed and validated lazily. They can be iterated only once. */
   readonly events: Iterable<HistoryEvent<Value>>
-  /** The line of the event that `events` gave last. */
+  /** The line of the most recently yielded event. */
   readonly line: number
-  /** Of the nemesis and its like, as far as `events` has come; an index is that of the client event that follows. */
+  /** Non-client events, such as those of the nemesis. Each has the index of the next client event. */
   readonly annotations: readonly HistoryEvent[]
-  /** The lines that hold no event, as far as `events` has come; `null` if there is none. */
+  /** The lines that were skipped because they hold no event; null if there are none. */
   readonly setAside: SetAside | null
-  /** What the history lacks, as far as `events` has come. */
+  /** The repairs that were needed to read the history. */
   readonly mended: Mended
   /** Whether tuples `[key value]` are split into `key` and `value`; `null` in formats that have none. */
   readonly independent: boolean | null
-  /** Fields that were ignored or are ambiguous, as far as `events` has come. Only `verifyFile` and its like resolve ambiguities. */
+  /** Warnings about ignored or ambiguous fields. Ambiguities are resolved only by `verifyFile` and its counterparts. */
   readonly warnings: readonly string[]
 }
 
 export interface ReadHistory extends OpenHistory {
   readonly history: History<Value>
-  /** Whether the events stood in another order, and were put in that of their times. */
+  /** Whether the events had to be sorted by time. */
   readonly isSorted: boolean
 }
 
-/** A history whose events come in the order of its file. */
+/** An open history with its internal reader state. Its events are in file order. */
 export interface OpenFile extends OpenHistory {
   readonly times: TimesRead
-  /** Knows, once all events are read, whether they happened in this order, and which values are missing. */
+  /** After all events have been read, reports whether they were in chronological order and which values are missing. */
   readonly clients: ClientEvents
   readonly ties: TieBreaker
-  /** The `index` field of the event that `events` gave last. */
+  /** The `index` field of the most recently yielded event. */
   readonly fileIndex: number | undefined
   readonly close: () => void
 }
@@ -99,14 +105,19 @@ export interface SharedReadState {
   readonly clock?: HistoryClock
 }
 
-/** How much of a file is looked at to tell its format, in characters: at first, and at last. */
+/** The initial and the maximum number of characters that format detection inspects. */
 const headLength = 1 << 16
 const headLengthMax = 1 << 22
 
 /**
- * Opens a history that comes in chunks; reads no more of them than it needs to tell what it is.
- * @throws HistoryError `history-syntax` and `history-events`, also while `events` is iterated: one line with file, line and column. An
- * event that happened before others above it is such an error, since only `readHistory` can put events in order
+ * Opens a history for streaming. It reads only enough chunks to detect the format and its dialect; the rest is read as `events` is
+ * iterated.
+ * @throws HistoryError `history-syntax` or `history-events` with file, line and column, also during iteration. An event out of
+ * chronological order is such an error; use `readHistory` to sort
+ *
+ * @example
+ * const { events } = openHistory(fileChunks('history.edn'), { file: 'history.edn' })
+ * for (const event of events) console.log(event.process, event.type, event.f)
  */
 export function openHistory(chunks: Iterable<Uint8Array>, options: ReadOptions): OpenHistory {
   requireOptions('openHistory', options, readOptionNames)
@@ -128,7 +139,13 @@ export function openHistory(chunks: Iterable<Uint8Array>, options: ReadOptions):
   }
 }
 
-/** Reads a whole history; events that are not in the order in which they happened are put into it, by their times. */
+/**
+ * Reads a whole history into memory, and sorts its events by time if necessary.
+ *
+ * @example
+ * const { history, reading } = readHistory([Buffer.from(text)], { file: 'history.edn' })
+ * verify(history, register, { reading })
+ */
 export function readHistory(chunks: Iterable<Uint8Array>, options: ReadOptions): ReadHistory {
   requireOptions('readHistory', options, readOptionNames)
   const file = openFile(chunks, options)
@@ -178,6 +195,7 @@ export function recognizeModel(chunks: Iterable<Uint8Array>, options: ReadOption
   }
 }
 
+/** Yields the events, and throws an `OrderError` at the first one that is out of chronological order. */
 export function* streamed(events: Iterable<HistoryEvent<Value>>, { order }: ClientEvents): Generator<HistoryEvent<Value>, void, undefined> {
   for (const event of events) {
     const { misplaced } = order
@@ -186,10 +204,16 @@ export function* streamed(events: Iterable<HistoryEvent<Value>>, { order }: Clie
   }
 }
 
-/** The files that histories were read from. */
+/** The path that each history was read from, so that saving it never overwrites its source. */
 export const sources: WeakMap<object, string> = new WeakMap()
 
-/** Reads a whole file, which errors call by its path unless the options say otherwise; also one packed by gzip. */
+/**
+ * Reads a whole history file, which may be gzipped. Errors name it by `options.file`, or by its path.
+ *
+ * @example
+ * const { history, reading } = readHistoryFile('history.edn')
+ * verify(history, register, { reading })
+ */
 export function readHistoryFile(path: string, options: Partial<ReadOptions> = {}): ReadHistory {
   const file = options.file ?? path
   const read = readHistory(fileChunks(path, file), { ...options, file })
@@ -208,7 +232,7 @@ function opened(source: TextSource, options: ReadOptions, shared: SharedReadStat
   const ordered = isJepsen ? detectOrderConflicts(parsed, source.file, notes, options.ties !== undefined) : parsed
   const raw = formats[format].timed ? new OtherFields(source, notes).apply(ordered) : ordered
   const { events, independent, times, areCompletions } = peeked(raw, hasTuples(format) ? options.independent : false, options.timeUnit)
-  // Elsewhere a completion does not repeat the argument.
+  // Only in these formats does a completion repeat the argument.
   const areAlone = areCompletions && (format === 'jepsen-edn' || format === 'jepsen-json')
   const mended: Mended = { renumbered: 0, calls: 0 }
   const reading: Reading = {
@@ -221,7 +245,7 @@ function opened(source: TextSource, options: ReadOptions, shared: SharedReadStat
     tuples: independent,
     someKeys: format === 'counterpoint',
     clock,
-    // An alternative meaning may turn a completion into an info, after which its process goes on.
+    // An alternative meaning may turn a completion into an info, after which its process continues.
     renumber: options.renumber === true || notes.context.alternatives !== undefined,
     mended,
     outcomes: new CompletionOutcomes(source, notes, { hasZeroValues: format === 'porcupine-json', startsEmpty: reading.initial === '' }),
@@ -263,12 +287,12 @@ function opened(source: TextSource, options: ReadOptions, shared: SharedReadStat
   }
 }
 
-/** The format, from as much of the beginning as it takes: logs may begin with pages of noise. */
+/** Detects the format, doubling the inspected prefix as needed, because a log may begin with pages of other output. */
 function told(source: TextSource, { file, format }: ReadOptions): Recognized {
   for (let length = headLength; ; length *= 2) {
     while (source.text.length < length && !source.ended) source.fill()
     const { text, ended } = source
-    // A line that the window cuts says nothing.
+    // Ignore an incomplete last line.
     const head = ended ? text : text.slice(0, text.lastIndexOf('\n') + 1) || text
     const recognized = recognize(head, file)
     if (format !== undefined && recognized?.format !== format) return { format, model: modelIn(head, format), titleLines: 0 }
@@ -305,7 +329,9 @@ function hasTuples(format: FormatName): boolean {
   return format === 'jepsen-edn' || format === 'jepsen-json' || format === 'jepsen-log'
 }
 
-/** The same events, whether their values are tuples, the unit of their times, and whether they are completions alone. */
+/**
+ * Infers from the first events whether values are tuples, the time unit, and whether there are only completions. Returns all events too.
+ */
 function peeked(
   events: Iterable<RawEvent>,
   tuples: boolean | undefined,

@@ -1,14 +1,14 @@
-/** What a history lacks, and got so that it could be read. */
+/** Counts the repairs that were needed to read a history. */
 export interface Mended {
-  /** Processes that went on after an `info`, and are others from there on. */
+  /** The number of times that a process continued after an `info` and got a new ID. */
   renumbered: number
-  /** Invocations that are missing, since only completions were recorded. */
+  /** The number of invocations that were added, because only completions were recorded. */
   calls: number
-  /** These say no process, too, and were taken for those of one client: levels that depend on sessions rest on that. */
+  /** Set if those completions had no process either and were treated as one client, which affects session-based levels. */
   areOfOneClient?: true
 }
 
-/** That of several files together. */
+/** Sums the repairs of merged files. */
 export function mendedInAll(parts: readonly Mended[]): Mended {
   return {
     renumbered: parts.reduce((sum, { renumbered }) => sum + renumbered, 0),
@@ -17,7 +17,7 @@ export function mendedInAll(parts: readonly Mended[]): Mended {
   }
 }
 
-/** As a field of a document, where something was lacking. */
+/** Returns the `mended` field of a JSON document, or an empty object if there were no repairs. */
 export function mendedField(mended: Mended | undefined): { readonly mended?: Mended } {
   return mended && mended.renumbered + mended.calls > 0 ? { mended } : {}
 }

@@ -1,11 +1,11 @@
-/** The two events of a transaction of which only is known that it committed, and with which steps. */
+/** Builds the events of a transaction for formats that record only its steps and its outcome. */
 import type { Value } from '../../properties/index.ts'
 import { type RawEvent, rawEvent } from '../formats/raw-event.ts'
 
 /** `['r', key, value]` or `['w', key, value]`. */
 export type RegisterStep = readonly ['r' | 'w', Value, Value]
 
-/** Its call and its return, as if nothing had happened between them. */
+/** Yields the invocation of a committed transaction, directly followed by its completion. */
 export function* committedEvents(
   process: number | string,
   steps: readonly RegisterStep[],

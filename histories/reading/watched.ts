@@ -1,4 +1,4 @@
-/** The same items, each told of before whoever asked for it gets it. */
+/** Yields the items unchanged, calling `onItem` before each. */
 export function* watched<T>(items: Iterable<T>, onItem: (item: T) => void): Generator<T, void, undefined> {
   for (const item of items) {
     onItem(item)

@@ -1,4 +1,4 @@
-/** What cannot be judged because the times of a history do not say enough. */
+/** Handles checks for which a history's times are insufficient: missing, in an ambiguous unit, or tied. */
 import { clock } from '../../core/clock.ts'
 import type { History, HistoryJudgement, JudgeOptions, LevelName, Operation, Spec } from '../../properties/index.ts'
 import { judge, withTimeLeft } from '../../properties/verify.ts'
@@ -51,7 +51,7 @@ function judgeReordered(operations: readonly Operation[], events: History, spec:
   }
 }
 
-/** The judgement of a level that depends on how long things took, where the history does not say; `null` where it does, or need not. */
+/** Returns an `inapplicable` verdict if the level or the specification needs times that the history lacks; otherwise null. */
 export function withoutTimes(
   open: HistoryFiles,
   operations: readonly Operation[],
@@ -81,7 +81,7 @@ export function inapplicable(
   }
 }
 
-/** The levels that ask only for the order within each process. */
+/** The levels that depend only on the order within each process. */
 const ofProcesses: readonly LevelName[] = [
   ...['sequential', 'causal', 'causal-convergence', 'pram'],
   ...['read-your-writes', 'monotonic-reads', 'monotonic-writes', 'writes-follow-reads'],
@@ -97,7 +97,7 @@ function reasonOf(
     return 'its events are completions alone, so nobody knows when the operations began; choose a level that needs no times, such as --level sequential'
   const isStaleness = level === 'bounded-staleness' && (deltaNs !== undefined || k === undefined)
   if (!spec.timed && !isStaleness && !(level === 'eventual' && quietNs > 0)) return null
-  // Without times a bound counts events; one that is larger than the history is a duration.
+  // Without times, the staleness bound counts events. A bound larger than the history must be meant as a duration.
   if (isStaleness && deltaNs !== undefined && deltaNs > 2 * operations.length) {
     const { timeless } = found()
     if (timeless !== null) return timeless.message

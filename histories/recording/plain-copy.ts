@@ -1,11 +1,11 @@
-/** Copies of values as histories keep them: what the program does with the value afterwards must not change what was recorded. */
+/** Snapshots values for a recorder, so that later mutations do not change the history. */
 import { HistoryError } from '../../core/history-error.ts'
 import { keyOf } from '../../core/value.ts'
 import type { Value } from '../../properties/index.ts'
 
 /**
- * A copy of plain data; `undefined` becomes null.
- * @param what the value's name in the error
+ * Returns a deep copy of plain data; `undefined` becomes null.
+ * @param what the name of the value in the error message
  * @throws HistoryError `not-plain-data`
  */
 export function plainCopy(value: unknown, what: string): Value {

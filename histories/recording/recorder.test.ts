@@ -12,7 +12,7 @@ import { TimeoutError } from './within-time.ts'
 const folder = mkdtempSync(join(tmpdir(), 'recorder-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-/** Resolves when told. */
+/** A promise that the test settles explicitly. */
 function gate<T>(): { readonly promise: Promise<T>; readonly open: (value: T) => void; readonly fail: (error: Error) => void } {
   let open: (value: T) => void = () => {}
   let fail: (error: Error) => void = () => {}
@@ -35,7 +35,7 @@ function ticking(from: number): () => number {
 }
 
 describe('recorded calls', () => {
-  it('are stamped when they are invoked and when they return, and give what they wrap gives', async () => {
+  it('are timestamped at invocation and completion, and return the wrapped result', async () => {
     const record = recorder({ clock: ticking(10) })
     const client = record.client()
     expect(await client.call('write', 1, async () => 'done')).toBe('done')
@@ -48,7 +48,7 @@ describe('recorded calls', () => {
     ])
   })
 
-  it('have times in nanoseconds that never run backwards', async () => {
+  it('have monotonic times in nanoseconds', async () => {
     const record = recorder()
     await record.client().call('sleep', null, () => new Promise((resolve) => setTimeout(resolve, 20)))
     const [called = 0, returned = 0] = record.history.map(({ time }) => time)
@@ -57,7 +57,7 @@ describe('recorded calls', () => {
     expect(returned - called).toBeLessThan(20e9)
   })
 
-  it('keep what the values were, whatever becomes of them', async () => {
+  it('are unaffected by later mutations of their values', async () => {
     const record = recorder()
     const value = { list: [1] }
     const seen = await record.client().call('write', value, async () => value)
@@ -65,14 +65,14 @@ describe('recorded calls', () => {
     expect(lines(record)).toEqual(['0 invoke write {"list":[1]}', '0 ok write {"list":[1]}'])
   })
 
-  it('record what is made of the result', async () => {
+  it('record the result as mapped by the result option', async () => {
     const record = recorder()
     const answer = await record.client().call('read', null, async () => new Map([['x', 1]]), { result: (map) => map.get('x') })
     expect(answer).toBeInstanceOf(Map)
     expect(lines(record).at(-1)).toBe('0 ok read 1')
   })
 
-  it('of inputs that are not plain data are refused before anything runs', async () => {
+  it('reject an input that is not plain data before running', async () => {
     const record = recorder()
     let ran = false
     const run = (): void => {
@@ -85,7 +85,7 @@ describe('recorded calls', () => {
     expect([ran, record.history]).toEqual([false, []])
   })
 
-  it('of results that are not plain data may have happened, whatever errors mean otherwise', async () => {
+  it('record a result that is not plain data as info, regardless of the errors option', async () => {
     const record = recorder({ errors: () => 'fail' })
     const client = record.client()
     const error = await client.call('read', null, async () => () => 1).catch((caught: unknown) => caught)
@@ -95,14 +95,14 @@ describe('recorded calls', () => {
 })
 
 describe('errors', () => {
-  it('has to say it in one of two words', async () => {
+  it('reject an errors callback that returns neither fail nor info', async () => {
     const record = recorder({ errors: (() => true) as never })
     const refused = record.client().call('write', 1, () => Promise.reject(new Error('refused')))
     await expect(refused).rejects.toThrow('recorder: errors returned true for an error of write; expected "fail" or "info"')
     expect(record.history.at(-1)?.type).toBe('info')
   })
 
-  it('are of unknown outcome unless the caller knows better, and are thrown on', async () => {
+  it('are recorded as info unless the errors option returns fail, and are rethrown', async () => {
     const refused = new Error('refused')
     const record = recorder({ errors: (error, { f }) => (error === refused && f === 'write' ? 'fail' : 'info') })
     const client = record.client()
@@ -119,7 +119,7 @@ describe('errors', () => {
     ])
   })
 
-  it('that are thrown at once are recorded as well', async () => {
+  it('are recorded when thrown synchronously', async () => {
     const record = recorder()
     const thrown = (): never => {
       throw new Error('at once')
@@ -129,8 +129,8 @@ describe('errors', () => {
   })
 })
 
-describe('calls that take too long', () => {
-  it('reject, are of unknown outcome, and stay so when they end after all', async () => {
+describe('slow calls', () => {
+  it('reject at the timeout, and stay info even if they complete later', async () => {
     const record = recorder({ timeoutMs: 5 })
     const client = record.client()
     const late = gate<number>()
@@ -145,13 +145,13 @@ describe('calls that take too long', () => {
     expect(lines(record)).toEqual(['0 invoke read null', '0 info read null', '1 invoke write 1', '1 info write 1'])
   })
 
-  it('are those of whatever `errors` says', async () => {
+  it('are recorded as info regardless of the errors option', async () => {
     const record = recorder({ timeoutMs: 1, errors: () => 'fail' })
     await expect(record.client().call('write', 1, () => gate().promise)).rejects.toBeInstanceOf(TimeoutError)
     expect(lines(record).at(-1)).toBe('0 info write 1')
   })
 
-  it('stay open while nobody limits them', () => {
+  it('stay open if there is no timeout', () => {
     const record = recorder()
     void record.client().call('write', 1, () => gate().promise)
     expect(lines(record)).toEqual(['0 invoke write 1'])
@@ -159,7 +159,7 @@ describe('calls that take too long', () => {
 })
 
 describe('processes', () => {
-  it('are one for each operation that is open at a time', async () => {
+  it('are separate for overlapping calls of one client', async () => {
     const record = recorder()
     const [first, second] = [gate<number>(), gate<number>()]
     const client = record.client('ada')
@@ -180,7 +180,7 @@ describe('processes', () => {
     ])
   })
 
-  it('are of one client only', async () => {
+  it('are never shared between clients', async () => {
     const record = recorder()
     record.client(1)
     expect(() => record.client('1')).toThrow(RangeError)
@@ -199,14 +199,14 @@ describe('histories of random clients', () => {
     ends: fc.constantFrom('ok', 'ok', 'throws', 'refused', 'hangs', 'late'),
   })
 
-  it('are such as clients can produce, and a register that does as it says is linearizable', async () => {
+  it('are well-formed, and linearizable for a correct register', async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(call, { maxLength: 14 }), fc.boolean(), async (calls, together) => {
         const record = recorder({ errors: (error) => (error instanceof RangeError ? 'fail' : 'info') })
         const clients = [record.client(), record.client('b'), record.client()]
         let value = 0
         const running = calls.map(async ({ client, f, before, after, ends }, i) => {
-          // Some clients do one thing after another, some many at once.
+          // Some runs are mostly sequential, and others concurrent.
           if (!together) await ticks(3 * i)
           const run = async (): Promise<number> => {
             await ticks(before)
@@ -231,7 +231,7 @@ describe('histories of random clients', () => {
     )
   })
 
-  it('show a register that forgets', async () => {
+  it('reveal a register that loses a write', async () => {
     const record = recorder()
     const client = record.client()
     await client.call('write', 1, () => null)
@@ -241,7 +241,7 @@ describe('histories of random clients', () => {
 })
 
 describe('files', () => {
-  it.each(['history.edn', 'deep/er/history.json'])('are written whole: %s', async (name) => {
+  it.each(['history.edn', 'deep/er/history.json'])('round-trip: %s', async (name) => {
     const record = recorder({ clock: ticking(0) })
     const client = record.client()
     await client.call('write', 1, () => null)
@@ -254,7 +254,7 @@ describe('files', () => {
     expect(readHistoryFile(path).history).toEqual(record.history)
   })
 
-  it('are as they were, with nothing beside them, when they cannot be written', () => {
+  it('leave no partial or temporary file if saving fails', () => {
     const path = join(folder, 'occupied')
     const record = recorder()
     record.save(join(path, 'inside.json'))

@@ -1,7 +1,6 @@
 /**
- * Records what the clients of a running system see, as a history that the oracles judge. Wraps asynchronous calls: stamps each
- * with the moments of its invocation and its return, and keeps what came of it. A call whose outcome nobody knows, such as
- * one that timed out, is recorded as `info`: it may have happened, may happen later, or never.
+ * Records the calls of concurrent clients as a history. Each call gets an invocation and a completion event with timestamps. A call with an
+ * unknown outcome, such as a timeout, completes with `info`: it may have taken effect, may do so later, or never.
  */
 import { HistoryError } from '../../core/history-error.ts'
 import { requireOptions } from '../../core/history-options.ts'
@@ -12,7 +11,7 @@ import { plainCopy } from './plain-copy.ts'
 import { saveHistory } from './save-history.ts'
 import { sinceNow, TimeoutError, withinTime } from './within-time.ts'
 
-/** A call that failed, for the function that says what its failure means. */
+/** The failed call that is passed to the `errors` option. */
 export interface RecordedCall {
   readonly f: string
   readonly input: Value
@@ -20,52 +19,51 @@ export interface RecordedCall {
 }
 
 export interface RecorderOptions {
-  /** Nanoseconds since any moment, never less than before; the monotonic clock of the process by default. */
+  /** Returns monotonic nanoseconds since any origin. Defaults to the monotonic clock of the process. */
   readonly clock?: () => number
-  /** How long a call may take, in milliseconds; without it as long as it likes. */
+  /** The timeout of each call, in milliseconds. By default there is none. */
   readonly timeoutMs?: number
   /**
-   * What an error says: `fail`, the operation certainly did not happen, or `info`, nobody knows. By default `info`, which is
-   * always right: a connection that breaks after the request was sent proves nothing.
+   * Classifies an error: `fail` if the operation certainly had no effect, otherwise `info`. The default, `info`, is always safe, since a
+   * connection may break after the request was sent.
    */
   readonly errors?: (error: unknown, call: RecordedCall) => 'fail' | 'info'
 }
 
 export interface CallOptions<T> {
-  /** The object that it is about, in histories of several independent ones. */
+  /** The object that the operation applies to, if the history has several. */
   readonly key?: Value
-  /** What is recorded of the result, where that is not the result itself: plain data. */
+  /** Maps the result to the plain data that is recorded. By default the result itself is recorded. */
   readonly result?: (result: T) => unknown
-  /** Instead of the recorder's. */
+  /** Overrides the recorder's timeout. */
   readonly timeoutMs?: number
 }
 
-/** One client of the system: its operations come one after another. */
+/** One client of the system under test. */
 export interface RecordingClient {
   /**
-   * Runs an operation and records it; resolves and rejects as `run` does. A call that comes while another of the same client
-   * is open is recorded under a process of its own, so that `Promise.all` is safe: the two are concurrent, and nothing is said
-   * about their order.
+   * Runs and records an operation, and resolves or rejects as `run` does. A call that overlaps another of the same client is recorded under
+   * a separate process, so `Promise.all` is safe.
    * @param input plain data; `undefined` is recorded as null
-   * @throws TimeoutError if it takes too long; whatever comes of it later is ignored
-   * @throws HistoryError `not-plain-data` for an input, before anything runs, or for a result; the operation is `info` then
+   * @throws TimeoutError if the timeout expires; a later result is ignored
+   * @throws HistoryError `not-plain-data` for the input, before `run` is called, or for the result, which is then recorded as `info`
    */
   call<T>(f: string, input: unknown, run: () => T | PromiseLike<T>, options?: CallOptions<T>): Promise<T>
 }
 
 export interface Recorder {
   /**
-   * A new client. After an operation that ended in `info` it goes on under a fresh process, as in Jepsen, since the old
-   * process may still be at work; specifications that look at processes, as locks do, then see another owner.
-   * @param process its name in the history; the next number by default
-   * @throws RangeError for a process that is in the history already
+   * Creates a client. As in Jepsen, it continues under a new process after an `info`, because the old operation may still be running.
+   * Specifications that depend on processes, such as locks, then see a different owner.
+   * @param process its ID in the history; the next free number by default
+   * @throws RangeError if the ID is already in use
    */
   client(process?: number | string): RecordingClient
   /** The events so far. */
   readonly history: History
   /**
-   * Writes the history, whole or not at all, and makes the folder that it is in.
-   * @param format by default Jepsen's EDN where the path ends in `.edn`, else the format of this package
+   * Writes the history atomically, creating its directory if needed.
+   * @param format by default Jepsen's EDN if the path ends in `.edn`, otherwise Counterpoint's format
    */
   save(path: string, format?: WrittenFormat): void
 }
@@ -97,7 +95,7 @@ export function recorder(options: RecorderOptions = {}): Recorder {
   }
 
   function clientOf(first: number | string): RecordingClient {
-    // The processes of this client that have nothing open.
+    // This client's processes that have no open call.
     const idle = [first]
     return {
       call: async (f, input, run, callOptions = {}) => {
@@ -115,7 +113,7 @@ export function recorder(options: RecorderOptions = {}): Recorder {
           const { result: resultOf = (value: unknown) => value } = callOptions
           complete(process, 'ok', call, plainCopy(resultOf(result), `the result of ${f}`))
         } catch (error) {
-          // It has happened, whatever `errors` would say of this error.
+          // The operation ran but its result cannot be recorded, so it is indeterminate regardless of `errors`.
           complete(process, 'info', call, call.input)
           throw error
         }

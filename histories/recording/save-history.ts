@@ -1,4 +1,4 @@
-/** Writes recorded histories to files that are there whole or not at all. */
+/** Saves recorded histories to files. */
 import { existsSync, mkdirSync, statSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { writeFileAtomically } from '../../io/whole-file.ts'
@@ -7,21 +7,26 @@ import { nilIsValue, type WrittenFormat, writeHistory } from '../formats/write.t
 import { sources } from '../reading/read.ts'
 
 /**
- * Writes a history, and makes the folder that it is in.
- * @param format by default Jepsen's EDN where the path ends in `.edn`, else the format of this package
+ * Writes a history atomically, creating its directory if needed.
+ * @param format by default Jepsen's EDN if the path ends in `.edn`, otherwise Counterpoint's format
+ *
+ * @example
+ * saveHistory(record.history, 'failures/history.edn')
  */
 export function saveHistory(
   history: History,
   path: string,
   format: WrittenFormat = path.endsWith('.edn') ? 'jepsen-edn' : 'counterpoint',
 ): void {
-  // Jepsen's programs take this line for a comment; ours knows by it that a nil which a client has seen is one.
+  // Jepsen's tools ignore this header as a comment. It makes Counterpoint treat a read of nil as a real value.
   const text = `${format === 'jepsen-edn' ? `${nilIsValue}\n` : ''}${writeHistory(history, format)}`
   mkdirSync(dirname(path), { recursive: true })
   writeFileAtomically(path, text)
 }
 
-/** Saves the history of a failed test where the options say; returns what a reader of the failure is told of it. */
+/**
+ * Saves the history of a failed test if `save` is set, and returns a line for the failure message. Never overwrites the history's source.
+ */
 export function savedText(history: History, save: string | undefined): string {
   if (save === undefined) return ''
   const source = sources.get(history)

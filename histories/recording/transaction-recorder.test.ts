@@ -30,7 +30,7 @@ class Conflict extends Error {}
 const isAbort = (error: unknown): boolean => error instanceof Conflict
 
 describe('a recorded transaction', () => {
-  it('is an event when it begins and one when it ends, with what it read unless it was aborted', () => {
+  it('has an invocation and a completion, which includes its reads unless it aborted', () => {
     let now = 0
     const record = transactionRecorder({ clock: () => now++ })
     const [a, b, c] = [record.begin('a'), record.begin('b'), record.begin('c')]
@@ -66,7 +66,7 @@ describe('a recorded transaction', () => {
     expect(record.history.map(({ index, time }) => [index, time])).toEqual([0, 1, 2, 3, 4, 5].map((i) => [i, i]))
   })
 
-  it('keeps what the values were, whatever becomes of them and of the history', () => {
+  it('is unaffected by later mutations, and does not change earlier snapshots of the history', () => {
     const record = transactionRecorder()
     const transaction = record.begin()
     const list = [1]
@@ -85,7 +85,7 @@ describe('a recorded transaction', () => {
     expect(summary(record)).toEqual(['0 committed: read x [1], read y null, write z 1'])
   })
 
-  it('that is still open is of unknown outcome, with what it has written so far', () => {
+  it('is indeterminate while open, with its writes so far', () => {
     const record = transactionRecorder()
     const transaction = record.begin(7)
     transaction.write('x', 1)
@@ -95,7 +95,7 @@ describe('a recorded transaction', () => {
     expect(transaction.isOpen).toBe(false)
   })
 
-  it('cannot go on after its end, but what a lost one writes still counts', () => {
+  it('rejects steps after commit or abort, but records late writes after an unknown outcome', () => {
     const record = transactionRecorder()
     const committed = record.begin('a')
     committed.commit()
@@ -115,7 +115,7 @@ describe('a recorded transaction', () => {
     expect(summary(record)).toEqual(['a committed: ', 'b aborted: ', 'c unknown: write x 1'])
   })
 
-  it('holds plain data only', () => {
+  it('rejects values that are not plain data', () => {
     const transaction = transactionRecorder().begin()
     expect(errorOf(() => transaction.read('x', new Map()))).toBe(
       'not-plain-data the value of r is a Map; histories and specification states hold plain data only',
@@ -125,7 +125,7 @@ describe('a recorded transaction', () => {
 })
 
 describe('the transactions of a client', () => {
-  it('come one after another, under its name', () => {
+  it('share its process if they are sequential', () => {
     const record = transactionRecorder()
     for (const value of [1, 2, 3]) {
       const transaction = record.begin('client 1')
@@ -135,7 +135,7 @@ describe('the transactions of a client', () => {
     expect(summary(record)).toEqual(['client 1 committed: write x 1', 'client 1 aborted: write x 2', 'client 1 committed: write x 3'])
   })
 
-  it('that overlap, or follow one that was lost, have processes of their own', () => {
+  it('get new processes if they overlap or follow an unknown outcome', () => {
     const record = transactionRecorder()
     const [first, second] = [record.begin('a'), record.begin('a')]
     first.commit()
@@ -158,7 +158,7 @@ describe('the transactions of a client', () => {
     ])
   })
 
-  it('never share a process with another client, whatever they are called', () => {
+  it('never share a process with another client, even if names collide', () => {
     const record = transactionRecorder()
     const nameless = record.begin()
     record.begin(0).commit()
@@ -168,7 +168,7 @@ describe('the transactions of a client', () => {
     expect(summary(record).map((line) => line.replace(': ', ''))).toEqual(['1 committed', '0 committed', '2 committed', '1 committed'])
   })
 
-  it('make a history that clients can have produced, however they are interleaved', () => {
+  it('form a well-formed history under any interleaving', () => {
     const action = fc.tuple(
       fc.constantFrom('a', 'b', 0, undefined),
       fc.nat({ max: 5 }),
@@ -195,14 +195,14 @@ describe('the transactions of a client', () => {
 })
 
 describe('running a transaction', () => {
-  it('commits it when it returns, and gives what it returns', async () => {
+  it('commits when the body returns, and returns its result', async () => {
     const record = transactionRecorder()
     expect(await record.run('a', async (t) => t.read('x', 1) + 1)).toBe(2)
     expect(await record.run('a', (t) => t.read('x', 2))).toBe(2)
     expect(summary(record)).toEqual(['a committed: read x 1', 'a committed: read x 2'])
   })
 
-  it('aborts it on errors that are proof, and on others does not know', async () => {
+  it('aborts on errors that isAbort accepts, and records others as unknown', async () => {
     const record = transactionRecorder({ isAbort })
     const fail = async (error: Error): Promise<void> =>
       record.run('a', async (t) => {
@@ -216,13 +216,13 @@ describe('running a transaction', () => {
     expect(summary(record)).toEqual(['a aborted: write x 1', 'a unknown: write x 1', 'a/0 aborted: write x 1'])
   })
 
-  it('knows nothing of one whose error says that it could not be recorded', async () => {
+  it('records an unknown outcome if a value is not plain data', async () => {
     const record = transactionRecorder({ isAbort: () => true })
     await expect(record.run('a', async (t) => t.read('x', () => 1))).rejects.toThrow('the value of r is a function')
     expect(summary(record)).toEqual(['a unknown: '])
   })
 
-  it('leaves an outcome alone that is recorded already', async () => {
+  it('keeps an outcome that the body has already recorded', async () => {
     const record = transactionRecorder({ isAbort })
     await record.run('a', async (t) => t.abort())
     await expect(
@@ -234,7 +234,7 @@ describe('running a transaction', () => {
     expect(summary(record)).toEqual(['a aborted: ', 'a committed: '])
   })
 
-  it('gives up on one that takes too long, and still knows what it writes then', async () => {
+  it('times out, and still records later writes', async () => {
     const record = transactionRecorder({ timeoutMs: 20, isAbort: () => true })
     let goOn: () => void = () => {}
     const late = new Promise<void>((resolve) => {
@@ -255,7 +255,7 @@ describe('running a transaction', () => {
     expect(record.history.at(-1)?.process).toBe('a/0')
   })
 
-  it('is safe for many clients at once: a store that locks is recorded as one transaction after another', async () => {
+  it('records concurrent clients of a locking store as a serial history', async () => {
     const record = transactionRecorder()
     const store = new Map<string, number[]>([['x', []]])
     let lock = Promise.resolve()
@@ -298,7 +298,7 @@ describe('a recorded history', () => {
     return record
   }
 
-  it.each(['edn', 'json'])('reads back as the same transactions, from .%s', async (ending) => {
+  it.each(['edn', 'json'])('round-trips through .%s', async (ending) => {
     const record = await recorded()
     const path = join(folder, 'deep', `h.${ending}`)
     record.save(path)
@@ -307,7 +307,7 @@ describe('a recorded history', () => {
     expect([...transactionsOf(history)]).toEqual([...transactionsOf(record.history)])
   })
 
-  it('is one that Elle reads: steps are keywords in EDN, and plain names in JSON', async () => {
+  it("uses Elle's step names: keywords in EDN, and plain names in JSON", async () => {
     const record = await recorded()
     const path = join(folder, 'elle.edn')
     record.save(path)
@@ -316,7 +316,7 @@ describe('a recorded history', () => {
     expect(readFileSync(path, 'utf8').split('\n')[1]).toContain('"f":"txn","value":[["r","x",null],["append","x",9007199254740993]]')
   })
 
-  it('has processes as that of a recorder of calls has them', async () => {
+  it('names processes as the call recorder does', async () => {
     const calls = recorder()
     const client = calls.client('a')
     await client.call('x', null, () => Promise.reject(new Error('lost'))).catch(() => {})

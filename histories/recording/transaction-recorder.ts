@@ -1,7 +1,7 @@
 /**
- * Records the transactions that the clients of a running database run, as a history in Jepsen's shape that the isolation oracles
- * judge. A transaction whose outcome nobody knows, such as one whose commit timed out, is recorded as `info`: its writes may have taken
- * effect, may do so later, or never. If another transaction has seen one of them, what it read counts as well.
+ * Records the transactions of concurrent database clients as a Jepsen-style history for the isolation checker. A transaction with an
+ * unknown outcome, such as a commit that timed out, completes with `info`: its writes may have taken effect, may do so later, or never. If
+ * another transaction observes one of them, its reads are checked too.
  */
 import { HistoryError } from '../../core/history-error.ts'
 import { requireOptions } from '../../core/history-options.ts'
@@ -13,56 +13,55 @@ import { saveHistory } from './save-history.ts'
 import { sinceNow, TimeoutError, withinTime } from './within-time.ts'
 
 export interface TransactionRecorderOptions {
-  /** Nanoseconds since any moment, never less than before; the monotonic clock of the process by default. */
+  /** Returns monotonic nanoseconds since any origin. Defaults to the monotonic clock of the process. */
   readonly clock?: () => number
-  /** How long a transaction of `run` may take, in milliseconds; without it as long as it likes. */
+  /** The timeout of each transaction passed to `run`, in milliseconds. By default there is none. */
   readonly timeoutMs?: number
   /**
-   * Whether an error proves that the transaction was rolled back, such as a serialization failure that the database reports. By
-   * default none does, which is always right: a connection that breaks after the commit was sent proves nothing.
+   * Returns whether an error proves that the transaction was rolled back, as a serialization failure does. By default no error does, which
+   * is always safe, since a connection may break after the commit was sent.
    */
   readonly isAbort?: (error: unknown) => boolean
 }
 
 /**
- * A transaction that is being recorded. Values are plain data; `undefined` is recorded as null. Nothing can be recorded of one that has
- * been committed or aborted. One whose outcome is unknown stays so, and what it writes late still counts: it may take effect.
- * @throws HistoryError from each method: `not-plain-data`, and `history-events` for what comes after the end
+ * A transaction that is being recorded. Values must be plain data; `undefined` is recorded as null. An unknown outcome is final, but later
+ * writes are still recorded, because they may take effect.
+ * @throws HistoryError from each method: `not-plain-data`, or `history-events` after a commit or an abort
  */
 export interface RecordedTransaction {
-  /** What was read: the value of a register, or the whole list; null is what was there before. Returns the value. */
+  /** Records a read of a register's value or a whole list, and returns the value. Null means the initial state. */
   read<T>(key: Value, value: T): T
-  /** To be called before the write is sent, so that it is known even if it is never answered. Each value is written to a key once. */
+  /** Call this before sending the write, so that it is recorded even if no response arrives. Values must be unique per key. */
   write(key: Value, value: Value): void
   append(key: Value, value: Value): void
-  /** To be called once the database has said that it has committed. */
+  /** Call this after the database has confirmed the commit. */
   commit(): void
-  /** It certainly did not take effect. */
+  /** Call this only if the transaction certainly had no effect; otherwise call `unknown`. */
   abort(): void
   unknown(): void
-  /** Whether it has not ended yet. */
+  /** Whether no outcome has been recorded yet. */
   readonly isOpen: boolean
 }
 
 export interface TransactionRecorder {
   /**
-   * Begins a transaction of a client, to be called before the first statement is sent. A client's transactions come one after another;
-   * one that begins while another of the same client is open is recorded under a process of its own, and so are those after one whose
-   * outcome is unknown, since the old process may still be at work.
-   * @param process the client's name in the history; by default a client that has no other transactions
+   * Begins a transaction. Call this before sending the first statement. A transaction gets a new process if it overlaps another of the same
+   * client, or follows one with an unknown outcome, which may still be running.
+   * @param process the client's ID in the history; by default a new client
    */
   begin(process?: number | string): RecordedTransaction
   /**
-   * Runs a transaction and records its outcome, unless `body` has: committed when it returns, aborted when it throws what `isAbort` says
-   * is proof, else unknown. Resolves and rejects as `body` does.
-   * @throws TimeoutError if it takes too long; its outcome is unknown then
+   * Runs a transaction, and resolves or rejects as `body` does. Unless `body` records an outcome itself, the transaction is committed if it
+   * returns, aborted if it throws an error that `isAbort` accepts, and otherwise unknown.
+   * @throws TimeoutError if the timeout expires; the outcome is then unknown
    */
   run<T>(process: number | string, body: (transaction: RecordedTransaction) => T | PromiseLike<T>): Promise<T>
   /** The events so far. */
   readonly history: History<Value>
   /**
-   * Writes the history, whole or not at all, and makes the folder that it is in.
-   * @param format by default Jepsen's EDN where the path ends in `.edn`, else the format of this package
+   * Writes the history atomically, creating its directory if needed.
+   * @param format by default Jepsen's EDN if the path ends in `.edn`, otherwise Counterpoint's format
    */
   save(path: string, format?: WrittenFormat): void
 }
@@ -76,6 +75,7 @@ interface Attempt {
   outcome: Completion | 'open'
 }
 
+/** An event whose value is computed only when the history is read, since steps are added after the invocation. */
 interface Moment {
   readonly attempt: Attempt
   readonly type: HistoryEvent['type']
@@ -100,7 +100,7 @@ export function transactionRecorder(options: TransactionRecorderOptions = {}): T
   const clock = options.clock ?? sinceNow()
   const moments: Moment[] = []
   const names = new ProcessNames()
-  /** Of each client, the processes that have nothing open. */
+  /** For each client, its processes that have no open transaction. */
   const idle = new Map<string, (number | string)[]>()
   return {
     begin,
@@ -158,13 +158,13 @@ export function transactionRecorder(options: TransactionRecorderOptions = {}): T
     const free = idle.get(String(client))
     if (free !== undefined) return free.shift() ?? names.fresh(client)
     idle.set(String(client), [])
-    // Another client may have been given this name as that of a further process.
+    // This ID may already have been allocated to another client.
     return names.has(client) ? names.fresh(client) : names.claim(client)
   }
 }
 
 function eventOf({ attempt: { process, steps }, type, time }: Moment, index: number): HistoryEvent<Value> {
-  // What was read counts once the transaction has ended, unless it certainly did not take effect.
+  // Read results appear only in the completion of a transaction that may have committed.
   const value = type === 'ok' || type === 'info' ? [...steps] : steps.map((step) => (step[0] === 'r' ? ['r', step[1], null] : step))
   return { index, process, type, f: 'txn', value, time }
 }
@@ -178,9 +178,9 @@ function refuseAfterEnd({ process, outcome }: Attempt): void {
 }
 
 function provesAbort(error: unknown, { isAbort }: TransactionRecorderOptions): boolean {
-  // What could not be recorded, or took too long, may have happened, whatever `isAbort` would say of these errors.
+  // After a timeout or a recording error, the transaction may have committed regardless of `isAbort`.
   if (error instanceof TimeoutError || error instanceof HistoryError) return false
   const answer: unknown = isAbort?.(error)
-  // A promise proves nothing.
+  // An async `isAbort` returns a promise, which is truthy but proves nothing.
   return Boolean(answer) && typeof (answer as Partial<PromiseLike<unknown>>).then !== 'function'
 }

@@ -7,7 +7,10 @@ export class TimeoutError extends Error {
   override readonly name = 'TimeoutError'
 }
 
-/** @throws TimeoutError after `timeoutMs` of real time, or of fake time if a test advances that first; without it, never */
+/**
+ * Calls `run` with an optional timeout.
+ * @throws TimeoutError after `timeoutMs` of real time, or of fake time if a test advances that first
+ */
 export async function withinTime<T>(run: () => T | PromiseLike<T>, timeoutMs: number | undefined, what: string): Promise<T> {
   if (timeoutMs === undefined) return run()
   let expire = (): void => {}
@@ -25,8 +28,8 @@ export async function withinTime<T>(run: () => T | PromiseLike<T>, timeoutMs: nu
 }
 
 /**
- * Returns a clock of nanoseconds since now. It follows fake time where a test advances it, as for the expiry of a lease, and real time
- * otherwise.
+ * Returns a clock that counts nanoseconds from now. It follows fake time if a test advances it, for example to expire a lease, and real
+ * time otherwise.
  */
 export function sinceNow(): () => number {
   let [lastTest, lastReal] = [process.hrtime.bigint(), clock.wall()]

@@ -1,10 +1,10 @@
-/** Small histories of a register, with one damage each. */
+/** Generates small register histories, and applies one damage to them. */
 import fc from 'fast-check'
 
-/** What a line says, field by field. */
+/** The fields of one event. */
 export type Fields = Readonly<Record<string, string | number | null>>
 
-/** Steps of clients: whose, whether it writes or reads, how it ends, and whether what it read is stale. */
+/** One step of a client: its operation, how that completes, and whether a read is stale. */
 const step = fc.record({
   process: fc.nat(2),
   f: fc.constantFrom('write', 'read'),
@@ -13,8 +13,8 @@ const step = fc.record({
 })
 
 /**
- * Events of clients that use one register, each in its turn: one that has called returns. A read returns what is there or, where it is
- * stale, what was there before.
+ * Generates the events of clients that share one register. Each step invokes an operation, or completes the client's open one. A read
+ * returns the latest value, or the previous one if it is stale.
  */
 export const histories: fc.Arbitrary<readonly Fields[]> = fc.array(step, { minLength: 8, maxLength: 14 }).map((steps) => {
   const events: Fields[] = []
@@ -49,7 +49,7 @@ const otherNames: Readonly<Record<string, readonly string[]>> = {
   key: ['k', 'Key', 'x'],
 }
 
-/** What happens to one line, or to one field of it; the numbers are taken modulo what there is. */
+/** A change to one line or field. `line`, `to` and `field` are reduced modulo the number of choices. */
 export interface Damage {
   readonly kind: 'none' | 'drop line' | 'move line' | 'drop field' | 'rename field' | 'move field'
   readonly line: number

@@ -1,8 +1,8 @@
-/** Operations for pictures: written by hand, and random ones. */
+/** Hand-written and random operations for the tests of timelines. */
 import fc from 'fast-check'
 import type { Operation, Value } from '../../properties/index.ts'
 
-/** What was called, by whom, from which event to which; `null`: it never returned. */
+/** An operation in compact form. `call` and `end` are event positions; `end` is null if it never returned. */
 export type Drawn = readonly [
   process: number | string,
   f: string,
@@ -32,7 +32,7 @@ const values: fc.Arbitrary<Value> = fc.oneof(
   fc.string({ unit: 'binary', maxLength: 40 }),
 )
 
-/** Up to 30 operations, some of them overlapping ones of the same process, some that never returned. */
+/** Generates up to 30 operations, including overlapping ones of one process and ones that never return. */
 export const arbitraryOperations: fc.Arbitrary<Operation[]> = fc
   .array(
     fc.tuple(
