@@ -259,6 +259,13 @@ describe('a field that may decide the verdict', () => {
     )
   })
 
+  it('is ignored if it names the user beside a key, or is a nested text that resembles a time', () => {
+    const by = (user: string, uptime: string): object => ({ key: 'k', user, meta: { uptime } })
+    expect(verdictOf(events(['write', 1, {}, by('a', '9:00')], ['read', null, { value: 1 }, by('b', '1:00')]), { initial: 0 })).toBe(
+      'holds',
+    )
+  })
+
   it('is rejected if it says that a delete missed an existing key, unless it is a zero value of Go', () => {
     const missed = { found: false }
     expect(verdictOf(porcupine(['put', 'a', {}], ['delete', '', missed]))).toContain('a delete did not find its key')

@@ -158,7 +158,8 @@ describe('the order of events', () => {
         .split('\n')
         .map((line, i) => `${line.slice(0, -1)},"index":${numberOf(i)}}`)
         .join('\n')
-    expect(judged(numbered((i) => 2 * i))).toBe('violated of 3')
+    expect(judged(numbered((i) => 2 * i))).toContain('the field index or the field time')
+    expect(judged(numbered((i) => 2 * i).replace(/"time":\d+,/g, ''))).toBe('violated of 3')
     expect(judged(numbered((i) => i % 4))).toBe('holds of 3')
     const timeless = numbered((i) => i % 4).replace(/"time":\d+,/g, '')
     expect(judged(timeless)).toContain(

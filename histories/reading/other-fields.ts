@@ -22,7 +22,9 @@ const sequenceWord = /^(?:seq\w*|index|idx|i|n|no|nr|num|number)$/
 const notTimeWord =
   /^(?:\w*id|count\w*|line\w*|attempts?|retr\w+|term|version|rev\w*|offset|latency|duration|elapsed|took|timeout|ttl|deadline|size|bytes|port)$/
 const keyName =
-  /^(?:object|obj|register|reg|item|entity|resource|variable|var|path|bucket|table|collection|namespace|queue|topic|account|lock|counter|row|cell|slot|doc|document|key|sku|product|user|customer|tenant|file|shard|partition)(?: ?(?:id|name|key))?$/
+  /^(?:object|obj|register|reg|item|entity|resource|variable|var|path|bucket|table|collection|namespace|queue|topic|account|lock|counter|row|cell|slot|doc|document|key|tenant)(?: ?(?:id|name|key))?$/
+/** These often describe the caller or the placement of a key, so they may name the object only in events without a key. */
+const fallbackKeyName = /^(?:sku|product|user|customer|file|shard|partition)(?: ?(?:id|name|key))?$/
 
 interface FieldRole {
   /** Shared by the fields of one clock, such as `start_ms` and `end_ms`; null if the field cannot be a timestamp. */
@@ -31,6 +33,7 @@ interface FieldRole {
   readonly isSequenceNumber: boolean
   readonly edge: 'start' | 'end' | null
   readonly mayBeKey: boolean
+  readonly mayBeFallbackKey: boolean
 }
 
 const roleOf = memoizeByText((name): FieldRole => {
@@ -43,6 +46,7 @@ const roleOf = memoizeByText((name): FieldRole => {
     isSequenceNumber: words.some((word) => sequenceWord.test(word)),
     edge,
     mayBeKey: keyName.test(words.join(' ')),
+    mayBeFallbackKey: fallbackKeyName.test(words.join(' ')),
   }
 })
 
@@ -90,7 +94,8 @@ export class OtherFields {
       // The completion's own outcome fields are interpreted with it.
       if (value === null || isOutcomeField(name)) continue
       this.#notes.ignoreField(name)
-      if (roleOf(name).mayBeKey) this.#inspectKey(event, name, value)
+      const { mayBeKey, mayBeFallbackKey } = roleOf(name)
+      if (mayBeKey || (mayBeFallbackKey && event.key === undefined)) this.#inspectKey(event, name, value)
       else {
         this.#behaviour.inspect(event, name, value)
         if (needsTime) this.#findTimes(event, name, value)
@@ -108,7 +113,10 @@ export class OtherFields {
     }
     const nanoseconds = joinSecondsAndNanos(value)
     if (nanoseconds !== null) this.#inspectTime(event, name, nanoseconds, role)
-    else for (const [inner, nested] of Object.entries(value)) this.#findTimes(event, `${name}.${inner}`, nested)
+    else
+      // A nested text that is not a date, such as an uptime, must not reject the file for being unsorted.
+      for (const [inner, nested] of Object.entries(value))
+        if (isRecord(nested) || momentOf(nested) !== null) this.#findTimes(event, `${name}.${inner}`, nested)
   }
 
   #inspectKey(event: RawEvent, name: string, value: Value): void {
