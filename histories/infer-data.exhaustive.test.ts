@@ -34,10 +34,13 @@ describe.skipIf(published.length === 0)('inference from published histories', ()
   })
 
   // Elle does not report reads of values that were never written, so they are ignored here.
-  it.each(ofElle.map((entry) => [entry.file, entry.anomalies ?? []] as const))('finds the same anomalies as Elle in %s', (file, anomalies) => {
-    const names = found(file, { neverWritten: 'ignored' })
-    expect(names.filter((name) => elleNames.includes(name)).sort()).toEqual(anomalies.filter((name) => elleNames.includes(name)).sort())
-  })
+  it.each(ofElle.map((entry) => [entry.file, entry.anomalies ?? []] as const))(
+    'finds the same anomalies as Elle in %s',
+    (file, anomalies) => {
+      const names = found(file, { neverWritten: 'ignored' })
+      expect(names.filter((name) => elleNames.includes(name)).sort()).toEqual(anomalies.filter((name) => elleNames.includes(name)).sort())
+    },
+  )
 
   it('finds no anomaly in valid histories', () => {
     for (const { file } of valid) expect([file, found(file)]).toEqual([file, []])

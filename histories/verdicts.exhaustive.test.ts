@@ -1,11 +1,11 @@
-/** Published histories of single objects: each gets the verdict that is known of it, within ten seconds. */
+/** Each published single-object history must get its known verdict within ten seconds. */
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { type Reading, specs } from '../properties/index.ts'
 import { modelOf, type PublishedHistory, published, publishedFolder, readingOf } from './testing/published.ts'
 import { type FileVerdict, verifyFile } from './verdicts/verify-file.ts'
 
-/** The families of single objects, and of how many files each is. */
+/** The number of files in each family. */
 const families = {
   'porcupine-etcd': 51,
   'porcupine-kv': 3,
@@ -17,9 +17,9 @@ const families = {
   'elle-cli': 6,
 } as const
 
-/** Files of which the format's own default, without any option, gives another verdict than the one that is known. */
+/** Files whose verdict under the format's defaults differs from the known one. */
 const exceptions: Readonly<Record<string, string>> = {
-  // Its registers start at 0; nothing in the file says so.
+  // Its registers start at 0, which the file does not state.
   'knossos/multi-register/good/multi-register.edn': 'invalid',
 }
 
@@ -27,20 +27,17 @@ describe.skipIf(published.length === 0)('published histories', () => {
   const filesOf = (family: string): PublishedHistory[] =>
     published.filter((entry) => entry.family === family && !['list-append', 'long-fork group-size=3'].includes(entry.model))
 
-  it.each(Object.entries(families))(
-    'of %s, %i files, get their known verdicts with the options that are known of them',
-    (family, count) => {
-      const files = filesOf(family)
-      expect(files).toHaveLength(count)
-      expect(files.map((entry) => [entry.file, verdictOf(verified(entry, readingOf(entry)))])).toEqual(
-        files.map(({ file, expected }) => [file, expected]),
-      )
-    },
-  )
+  it.each(Object.entries(families))('of %s, %i files, get their known verdicts with their documented options', (family, count) => {
+    const files = filesOf(family)
+    expect(files).toHaveLength(count)
+    expect(files.map((entry) => [entry.file, verdictOf(verified(entry, readingOf(entry)))])).toEqual(
+      files.map(({ file, expected }) => [file, expected]),
+    )
+  })
 
-  // What the list says of the synthetic registers is what their format means.
+  // The options of the synthetic registers are already their format's defaults.
   it.each(Object.keys(families).filter((family) => family !== 'synthetic-registers'))(
-    'of %s get the same from the defaults of their format, but for those in the table',
+    'of %s get their known verdicts with default options, except for the listed files',
     (family) => {
       const files = filesOf(family)
       expect(files.map((entry) => [entry.file, verdictOf(verified(entry, {}))])).toEqual(
@@ -49,7 +46,7 @@ describe.skipIf(published.length === 0)('published histories', () => {
     },
   )
 
-  it('of Knossos are mostly misjudged where nil is taken for a value that was read', () => {
+  it('of Knossos mostly get false violations if nil is read as a value', () => {
     const good = filesOf('knossos').filter(({ model, expected }) => model === 'cas-register' && expected === 'valid')
     const misjudged = good.filter((entry) => verdictOf(verified(entry, { ...readingOf(entry), nil: 'value' })) === 'invalid')
     expect(misjudged.length).toBeGreaterThan(good.length / 2)
@@ -66,7 +63,7 @@ function verified(entry: PublishedHistory, reading: Reading): FileVerdict {
 
 function verdictOf({ judgements: [judgement] }: FileVerdict): string {
   const verdict = judgement?.verdict
-  // Knossos calls a history valid in which nothing is left to judge.
+  // Knossos reports a history without checkable operations as valid.
   if (verdict === 'unknown' && judgement?.operations === 0) return 'valid'
   return verdict === 'holds' ? 'valid' : verdict === 'violated' ? 'invalid' : `${verdict}`
 }

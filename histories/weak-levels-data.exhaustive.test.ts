@@ -1,4 +1,4 @@
-/** Published histories of registers: read committed, read atomic and causal consistency, as AWDIT and others have judged them. */
+/** Compares verdicts on published register histories with those of AWDIT and other tools: read committed, read atomic and causal. */
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import type { AnomalyName } from '../properties/index.ts'
@@ -7,16 +7,16 @@ import { decideWeak, type WeakBase } from '../properties/isolation/weak-levels/w
 import { readTransactionsFile } from './reading/read-transactions.ts'
 import { published, publishedFolder } from './testing/published.ts'
 
-/** All with session order. What they call read committed forbids what we call monotonic atomic view to. */
+/** All include session order. These tools' read committed corresponds to monotonic atomic view. */
 const levels: Readonly<Record<string, WeakBase>> = { rc: 'monotonic-atomic-view', ra: 'read-atomic', cc: 'causal' }
 
-/** What these tools reject at every level, and is no cycle. */
+/** The non-cycle anomalies that these tools reject at every level. */
 const inconsistent: readonly AnomalyName[] = ['G1a', 'G1b', 'internal', 'future-read', 'thin-air-read']
 
 describe.skipIf(published.length === 0)('published histories of registers', () => {
   const entries = published.filter(({ format }) => format === 'awdit-test' || format === 'plume-text')
 
-  it('are many, and are at some levels and not at others', () => {
+  it('include valid and invalid files for every level', () => {
     expect(entries.length).toBeGreaterThan(50)
     for (const level of Object.keys(levels)) {
       expect(new Set(entries.map((entry) => entry.levels?.[level]))).toEqual(new Set(['valid', 'invalid']))

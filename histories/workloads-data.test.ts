@@ -1,4 +1,4 @@
-/** Published histories of Jepsen's workloads (elle-cli): each is judged as known, as `counterpoint verify` does it. */
+/** Each published workload history of elle-cli must get its known verdict. */
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { type WorkloadName, workloads } from '../properties/index.ts'
@@ -14,23 +14,23 @@ describe.skipIf(published.length === 0)('published histories of workloads', () =
   const judged = (file: string): WorkloadVerdict => verifyWorkloadFile(join(publishedFolder, 'elle-cli/jepsen', file))
   const sentences = (file: string): string[] => judged(file).decision.findings.map(({ sentence }) => sentence)
 
-  it('are seven', () => {
+  it('include seven files', () => {
     expect(ofWorkloads).toHaveLength(7)
   })
 
-  it.each(ofWorkloads)('such as $file, a $name, are $expected', ({ file, expected, name }) => {
+  it.each(ofWorkloads)('get their known verdict: $file, a $name, is $expected', ({ file, expected, name }) => {
     const { model, decision } = verifyWorkloadFile(join(publishedFolder, file), { model: name })
     expect([model, decision.verdict]).toEqual([name, expected === 'valid' ? 'holds' : 'violated'])
   })
 
-  it('are judged for the reason for which they are wrong', () => {
+  it('report the expected finding', () => {
     expect(sentences('bank-negative-balances.json')).toEqual(['the read at event 3 by process 0 shows -1 in account 7'])
     expect(sentences('long-fork.edn')).toEqual([
       'the read at event 1 by process 0 sees the write of key 1 but not that of 2, and the read at event 3 by process 0 sees that of 2 but not that of 1: no order of the two writes explains both',
     ])
   })
 
-  it('tell their workload by themselves, but for those that only add', () => {
+  it('have their workload inferred, unless they contain only adds', () => {
     const files = ['bank.edn', 'bank.json', 'set.edn', 'long-fork.edn', 'bank-negative-balances.json']
     expect(files.map((file) => judged(file).model)).toEqual(['bank', 'bank', 'set', 'long-fork', 'bank'])
     for (const file of ['counter.edn', 'counter.json'])

@@ -113,8 +113,8 @@ export class OtherFields {
     }
     const nanoseconds = joinSecondsAndNanos(value)
     if (nanoseconds !== null) this.#inspectTime(event, name, nanoseconds, role)
+    // A nested text that is not a date, such as an uptime, must not reject the file for being unsorted.
     else
-      // A nested text that is not a date, such as an uptime, must not reject the file for being unsorted.
       for (const [inner, nested] of Object.entries(value))
         if (isRecord(nested) || momentOf(nested) !== null) this.#findTimes(event, `${name}.${inner}`, nested)
   }

@@ -1,9 +1,9 @@
-/** Published histories of other tools, which may lie beside the repository: they are not ours to publish. */
+/** Locates histories published by other tools. They are not ours to redistribute, so they are optional and live outside the repository. */
 import { existsSync, readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { Reading, Value } from '../../properties/index.ts'
 
-/** A file, and what is known of it. */
+/** One entry of verdicts.json: a file and its expected results. */
 export interface PublishedHistory {
   readonly file: string
   readonly family: string
@@ -13,7 +13,7 @@ export interface PublishedHistory {
   readonly ops?: number
   readonly txns?: number
   readonly anomalies?: readonly string[] | null
-  /** Verdicts by level, of registers in transactions. */
+  /** The expected verdict of each isolation level, for register transactions. */
   readonly levels?: Readonly<Record<string, string>>
   readonly init?: Value
   readonly fail?: 'did-not-happen'
@@ -24,7 +24,7 @@ export interface PublishedHistory {
 export const publishedFolder: string = resolve(import.meta.dirname, '../../../shared/data')
 const list = resolve(publishedFolder, 'verdicts.json')
 
-/** Empty where they are not there. */
+/** All entries; empty if the data is not installed. */
 export const published: readonly PublishedHistory[] = existsSync(list) ? JSON.parse(readFileSync(list, 'utf8')) : []
 
 const modelNames: Readonly<Record<string, string>> = {
@@ -34,12 +34,12 @@ const modelNames: Readonly<Record<string, string>> = {
   'kv-get-put-append (per-key, initial "")': 'key-value',
 }
 
-/** The library's name for the model. */
+/** Returns the name of the built-in specification for an entry. */
 export function modelOf({ model }: PublishedHistory): string {
   return modelNames[model] ?? model
 }
 
-/** What is known of how the history is to be read. */
+/** Returns the reading options under which an entry has its expected verdict. */
 export function readingOf({ init, fail, fail_cas: failedCas, nil_read: nil }: PublishedHistory): Reading {
   return {
     ...(init === undefined ? {} : { initial: init }),

@@ -1,4 +1,4 @@
-/** Histories given as text, for tests. */
+/** Test helpers for histories given as text. */
 import { type HistoryEvent, isHistoryError } from '../../properties/index.ts'
 import { type ReadHistory, type ReadOptions, readHistory } from '../reading/read.ts'
 
@@ -6,7 +6,7 @@ export function readText(text: string, options: Partial<ReadOptions> = {}): Read
   return readHistory([Buffer.from(text)], { file: 'h', ...options })
 }
 
-/** Events in short, such as `0 invoke write 1`, with key and time where they have them. */
+/** Formats each event as a short string such as `0 invoke write 1`, with its key and time if it has them. */
 export function shortly(history: readonly HistoryEvent[]): string[] {
   return history.map(({ process, type, f, value, key, time }) =>
     [
@@ -20,7 +20,7 @@ export function shortly(history: readonly HistoryEvent[]): string[] {
   )
 }
 
-/** The message of the HistoryError that reading it ends in; what else it throws is a defect. */
+/** Returns the code and message of the `HistoryError` that `read` throws, or `no error`. Other exceptions propagate. */
 export function errorOf(read: () => unknown): string {
   try {
     read()

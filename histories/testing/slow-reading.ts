@@ -1,18 +1,18 @@
-/** What the lines of a file say of a register, read in the plainest way: by order of time, call by call, and by trying every order. */
+/** A brute-force reference for register histories: it sorts events by time, pairs calls with completions, and tries every order. */
 import sortBy from 'lodash/sortBy.js'
 import type { Fields } from './damaged-records.ts'
 import { type Action, hasOrder } from './try-all-orders.ts'
 
 export interface Plain {
-  /** `unknown`: nothing has completed that says anything, or it depends on an initial value that nobody has told. */
+  /** `unknown` if no informative operation completed, or the verdict depends on an unspecified initial value. */
   readonly verdict: 'holds' | 'violated' | 'unknown'
-  /** Writes that may have happened, and reads that returned something. */
+  /** The number of writes that may have happened, plus reads that returned a result. */
   readonly operations: number
 }
 
 /**
- * @param initial what the register starts with; `null`: nobody has told
- * @returns `unclear` where the lines do not say all that a verdict needs
+ * Checks the events for linearizability. Returns `unclear` if they are malformed or lack a field that the verdict needs.
+ * @param initial the initial value; null if it is unspecified
  */
 export function slowlyRead(lines: readonly Fields[], initial: string | null, nilIsValue: boolean): Plain | 'unclear' {
   const times = lines.flatMap(({ time }) => (typeof time === 'number' ? [time] : []))
@@ -29,14 +29,14 @@ export function slowlyRead(lines: readonly Fields[], initial: string | null, nil
     else if (event['f'] !== undefined && event['f'] !== called.call['f']) return 'unclear'
     else {
       ended.push({ ...called, end: event, until: type === 'info' ? Number.POSITIVE_INFINITY : at })
-      // Nothing more comes of a process that crashed.
+      // A crashed process cannot invoke anything else.
       if (type === 'info') open.set(process, { call: { type: 'crashed' }, at: -1 })
       else open.delete(process)
     }
   }
   for (const { call, at } of open.values()) if (at >= 0) ended.push({ call, at, until: Number.POSITIVE_INFINITY })
   const actions: Action[] = []
-  /** By value: when its first read returned, and when its first failed write began. */
+  /** By value: when its first read returned, and when its first failed write was called. */
   const found = new Map<string, number>()
   const failed = new Map<string, number>()
   const noteFirst = (firsts: Map<string, number>, value: string, at: number): unknown =>
@@ -65,7 +65,7 @@ export function slowlyRead(lines: readonly Fields[], initial: string | null, nil
   return { verdict: holdsFrom(JSON.stringify(initial)) ? 'holds' : mayStartSo ? 'unknown' : 'violated', operations: actions.length }
 }
 
-/** The completion of a write repeats what was written; where nil says nothing, it may be the only one to say it. */
+/** Returns the argument of a write. If nil means unknown, the completion may be the only event that carries it. */
 function argumentOf(
   called: Fields[string] | undefined,
   repeated: Fields[string] | undefined,

@@ -1,14 +1,14 @@
-/** Verdicts by trying every order: slow, and for tests of small histories only. */
+/** Decides linearizability by trying every order. Suitable only for tests of small histories. */
 
 export interface Action {
-  /** Positions in the history; `Infinity` for one that has not returned, which need not have happened. */
+  /** Positions in the history. `return` is `Infinity` for an action that never returned, which need not have happened. */
   readonly call: number
   readonly return: number
-  /** The state after it; `undefined` where it cannot have returned what it did. */
+  /** Returns the next state, or `undefined` if the action's result is impossible in this state. */
   readonly apply: (state: string) => string | undefined
 }
 
-/** Whether the actions can be put into an order that keeps that of their intervals, each from the state that the one before has left. */
+/** Whether some order of the actions respects their intervals and is legal from `state`. */
 export function hasOrder(actions: readonly Action[], state: string): boolean {
   if (actions.every(({ return: end }) => end === Number.POSITIVE_INFINITY)) return true
   return actions.some((action) => {

@@ -1,4 +1,4 @@
-/** A file that was judged, whether it is of single operations, of transactions, or of a workload with an invariant. */
+/** Functions on any file verdict: of single operations, transactions or a workload. */
 import type { IsolationJudgement, LevelJudgement } from '../../properties/index.ts'
 import { anomalyDocument } from '../../properties/isolation/evidence/anomaly-document.ts'
 import { cycleDot, cycleMermaid } from '../../properties/isolation/evidence/draw-cycle.ts'
@@ -13,20 +13,20 @@ import { workloadDocument } from './workload-document.ts'
 
 export type AnyVerdict = FileVerdict | TransactionsVerdict | WorkloadVerdict
 
-/** What was found of each level. */
+/** Returns the verdict of each level that was checked. */
 export function levelVerdicts(found: AnyVerdict): readonly LevelJudgement['verdict'][] {
   if ('kind' in found && found.kind === 'workload') return [found.decision.verdict]
   const judged = 'kind' in found ? found.judgement.levels : found.judgements
   return judged.map(({ verdict }) => verdict)
 }
 
-/** The document of one file, as plain data for other programs. */
+/** Converts a verdict to its JSON document. */
 export function anyDocument(found: AnyVerdict): Readonly<Record<string, unknown>> {
   if (!('kind' in found)) return verdictDocument(found)
   return found.kind === 'workload' ? workloadDocument(found) : transactionsDocument(found)
 }
 
-/** A picture of the first cycle of dependencies that violates one of the levels judged; null where there is none. */
+/** Renders the first dependency cycle that violates a checked level. Returns null if there is none. */
 export function cycleGraph({ judgement }: TransactionsVerdict, language: 'dot' | 'mermaid'): string | null {
   for (const level of judgement.levels) {
     const story = level.verdict === 'violated' ? storyOfLevel(level, judgement) : null
@@ -75,7 +75,7 @@ function transactionsDocument(found: TransactionsVerdict): Readonly<Record<strin
   }
 }
 
-/** Of a level that another implies: which. */
+/** Returns the JSON evidence for one level. For an implied verdict, that is the level that implies it. */
 function evidence(level: LevelJudgement, judgement: IsolationJudgement): Readonly<Record<string, unknown>> | null {
   const { because } = level
   switch (because.kind) {

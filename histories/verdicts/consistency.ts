@@ -1,4 +1,4 @@
-/** Judges what a test has recorded, and puts the judgement into words for whoever reads the test's failure. */
+/** Checks a recorded history at a consistency level, for the test matchers. */
 import { type OptionNames, requireOptions } from '../../core/history-options.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { equal } from '../../core/value.ts'
@@ -13,19 +13,19 @@ import { savedText } from '../recording/save-history.ts'
 export type ConsistencyLevel = NonNullable<VerifyOptions['level']>
 
 export interface ConsistencyOptions extends Omit<VerifyOptions, 'level'> {
-  /** Where the history is written if the test fails: in Jepsen's EDN where the path ends in `.edn`, else in the format of this package. */
+  /** A path to which the history is saved if the test fails: as Jepsen's EDN if it ends in `.edn`, otherwise in Counterpoint's format. */
   readonly save?: string
 }
 
 const { level: _, ...verifying } = verifyOptionNames
 export const consistencyOptionNames: OptionNames<ConsistencyOptions> = { ...verifying, save: true }
 
-/** What is said of a recorded history. */
+/** The result of checking a recorded history, from which a matcher builds its outcome and message. */
 export interface JudgedRecording {
   readonly verdict: HistoryJudgement['verdict']
-  /** The verdict and the evidence for it, several lines. */
+  /** Formats the verdict with its evidence. */
   readonly text: () => string
-  /** Writes the history where the options say, and says so; an empty text where they say nothing. */
+  /** Saves the history if the `save` option is set, and returns a line for the failure message; otherwise returns an empty string. */
   readonly save: () => string
   readonly warnings: readonly string[]
   /** Why a verdict of `holds` would prove nothing, as when every read threw; null if it is meaningful. */
@@ -33,9 +33,9 @@ export interface JudgedRecording {
 }
 
 /**
- * @throws TypeError unless it is a history or a recorder
+ * Checks a history or a recorder. `isEmpty` is set if no operation could be checked, and `hasRead` if any read succeeded.
+ * @throws TypeError if `recorded` is neither
  * @throws HistoryError as `verify` does
- * @returns also whether no operation could be checked, and whether any read succeeded
  */
 export function consistency<S extends Value>(
   recorded: unknown,
@@ -81,7 +81,10 @@ function describeFailedUpdates(
   return `no update succeeded: ${plural(updates.length, 'call')} of ${names} failed or never completed`
 }
 
-/** @throws TypeError also for a recorder in which no call succeeded: its history would pass every test */
+/**
+ * Returns the history of a recorder, or the argument if it is a history.
+ * @throws TypeError for any other value, and for a recorder in which no call succeeded, whose history would pass every test
+ */
 export function historyOf(recorded: unknown): History {
   const history = isRecorder(recorded) ? recorded.history : recorded
   if (isRecorder(recorded) && Array.isArray(history)) {

@@ -1,4 +1,4 @@
-/** Judges by the invariant of a workload what a test has recorded, and puts it into words for whoever reads the test's failure. */
+/** Checks a recorded history against a workload's invariant, for the test matchers. */
 import { clock } from '../../core/clock.ts'
 import { requireOptions } from '../../core/history-options.ts'
 import { suggest } from '../../core/names.ts'
@@ -9,13 +9,14 @@ import { savedText } from '../recording/save-history.ts'
 import { describePendingCalls, historyOf, type JudgedRecording } from './consistency.ts'
 
 export type InvariantOptions<Name extends WorkloadName> = WorkloadOptions[Name] & {
-  /** Where the history is written if the test fails: in Jepsen's EDN where the path ends in `.edn`, else in the format of this package. */
+  /** A path to which the history is saved if the test fails: as Jepsen's EDN if it ends in `.edn`, otherwise in Counterpoint's format. */
   readonly save?: string
 }
 
 /**
- * @throws TypeError unless it is a history or a recorder, and the workload is known
- * @throws HistoryError for a history that is not one of this workload
+ * Checks a history or a recorder against the invariant of a workload.
+ * @throws TypeError if `recorded` is neither, or the workload is unknown
+ * @throws HistoryError if the history does not belong to this workload
  */
 export function invariantOf<Name extends WorkloadName>(recorded: unknown, model: Name, options: InvariantOptions<Name>): JudgedRecording {
   const history = historyOf(recorded) as History<Value>
@@ -24,7 +25,7 @@ export function invariantOf<Name extends WorkloadName>(recorded: unknown, model:
   requireOptions<object>('matcher', options, { ...workloadOptionNames[model], save: true })
   const started = clock.now()
   const judged = workloads[model](history, judging as WorkloadOptions[Name])
-  // A test that has read nothing has shown nothing.
+  // Without a read, the invariant holds only vacuously.
   const decision = judged.isUnread && judged.verdict === 'holds' ? { ...judged, verdict: 'unknown' as const } : judged
   const seconds = (clock.now() - started) / 1000
   const reads = history.filter(({ f }) => f === 'read' || f === 'poll')

@@ -1,4 +1,4 @@
-/** Judges the transactions that a test has recorded, and puts the judgement into words for whoever reads the test's failure. */
+/** Checks recorded transactions at an isolation level, for the test matchers. */
 import { type OptionNames, requireOptions } from '../../core/history-options.ts'
 import type { History, IsolationLevel, IsolationOptions, Transaction, Value } from '../../properties/index.ts'
 import { isolationOptionNames, judgeIsolation } from '../../properties/isolation/judge-isolation.ts'
@@ -9,9 +9,9 @@ import { savedText } from '../recording/save-history.ts'
 import { describePendingCalls, historyOf, type JudgedRecording } from './consistency.ts'
 
 export interface IsolationMatcherOptions extends Omit<IsolationOptions, 'levels' | 'anomalies'> {
-  /** The value of registers before anything is written, besides null. */
+  /** The initial value of registers, in addition to null. */
   readonly initial?: Value
-  /** Where the history is written if the test fails: in Jepsen's EDN where the path ends in `.edn`, else in the format of this package. */
+  /** A path to which the history is saved if the test fails: as Jepsen's EDN if it ends in `.edn`, otherwise in Counterpoint's format. */
   readonly save?: string
 }
 
@@ -19,8 +19,9 @@ const { levels: _, anomalies: __, ...judging } = isolationOptionNames
 const optionNames: OptionNames<IsolationMatcherOptions> = { ...judging, initial: true, save: true }
 
 /**
- * @throws TypeError unless it is a history or a recorder
- * @throws HistoryError for a history that is not one of transactions
+ * Checks a history or a transaction recorder at one isolation level.
+ * @throws TypeError if `recorded` is neither
+ * @throws HistoryError if its operations are not transactions
  */
 export function isolation(recorded: unknown, level: IsolationLevel, options: IsolationMatcherOptions = {}): JudgedRecording {
   requireOptions('matcher', options, optionNames)

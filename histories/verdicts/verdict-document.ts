@@ -1,15 +1,15 @@
-/** What an oracle says of a file, as plain data for other programs; the names stay as they are once published. */
+/** Converts a file verdict to JSON. Published field names must not change. */
 import type { Decision, HistoryJudgement, Operation, OracleVerdict } from '../../properties/index.ts'
 import { mendedField } from '../reading/repairs.ts'
 import type { FileVerdict } from './verify-file.ts'
 
-/** The verdict of several judgements: the worst. One that does not apply says nothing. */
+/** Combines verdicts into the worst one. `inapplicable` is ignored, unless all are, which gives `unknown`. */
 export function worstVerdict(verdicts: readonly HistoryJudgement['verdict'][]): OracleVerdict {
   if (verdicts.includes('violated')) return 'violated'
   return verdicts.includes('unknown') || verdicts.every((verdict) => verdict === 'inapplicable') ? 'unknown' : 'holds'
 }
 
-/** The document of one file: of one level its evidence, of several one entry for each. */
+/** Returns the JSON document of a verdict: with top-level evidence for one level, or with a `levels` array for several. */
 export function verdictDocument(found: FileVerdict): Readonly<Record<string, unknown>> {
   const {
     file,
@@ -78,7 +78,7 @@ export function verdictDocument(found: FileVerdict): Readonly<Record<string, unk
   }
 }
 
-/** JSON text; integers that a number cannot hold are written as `{"#bigint": "..."}`, as in ITF. */
+/** Serializes a document. Bigints are written as `{"#bigint": "..."}`, as in ITF. */
 export function jsonText(document: unknown): string {
   return `${JSON.stringify(document, (_, value: unknown) => (typeof value === 'bigint' ? { '#bigint': value.toString() } : value), 2)}\n`
 }

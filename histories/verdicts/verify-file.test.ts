@@ -19,8 +19,8 @@ const fresh = edn('0 :invoke :write 1', '0 :ok :write 1', '1 :invoke :read nil',
 const stale = edn('0 :invoke :write 1', '0 :ok :write 1', '1 :invoke :read nil', '1 :ok :read 0')
 const keyed = edn('0 :invoke :write [:x 1]', '0 :ok :write [:x 1]', '1 :invoke :read [:y nil]', '1 :ok :read [:y 1]')
 
-describe('the history in a file', () => {
-  it('is judged by the specification that its operations fit', () => {
+describe('verifyFile', () => {
+  it('infers the specification from the operations', () => {
     expect(verified(fresh)).toMatchObject({
       file: 'history.txt',
       format: 'jepsen-edn',
@@ -37,7 +37,7 @@ describe('the history in a file', () => {
     expect(verified('# queue\nenq 1 0 5\ndeq 1 6 7\n')).toMatchObject({ model: 'queue', judgements: [{ verdict: 'holds' }] })
   })
 
-  it('of Porcupine is not violated because requests or results have a field beside the value', () => {
+  it('rejects a Porcupine history in which only requests or only results have an extra field', () => {
     const operations = (written: object, read: object): string =>
       [
         { ClientId: 0, Input: { op: 'put', key: 'x', ...written }, Call: 0, Output: { ok: true }, Return: 5 },
@@ -55,7 +55,7 @@ describe('the history in a file', () => {
     expect(() => verified(operations({ value: 'a' }, { term: 1, value: 'a' }))).toThrow('only what is read has the field term; remove it')
   })
 
-  it('is one of etcd where only that has an operation', () => {
+  it('chooses etcd only if an operation is unique to it', () => {
     const put = ['0 :invoke :put {:key "a", :value 1}', '0 :ok :put {:revision 2}']
     const txn = '{:compare [["a" :version := 1]], :success [[:range "a"]]}'
     const read = [`0 :invoke :txn ${txn}`, '0 :ok :txn {:succeeded true, :responses [{:kvs [{:value 1}]}]}']
@@ -66,17 +66,17 @@ describe('the history in a file', () => {
     expect(verified(edn(...put))).toMatchObject({ model: 'key-value' })
   })
 
-  it('is judged at every level that is asked for, by the specification that is asked for', () => {
+  it('checks every requested level against the requested specification', () => {
     const { model, judgements } = verified(stale, { spec: casRegister as never, levels: ['sequential', 'linearizable'] })
     expect(model).toBe('cas-register')
     expect(judgements.map(({ level, verdict }) => [level, verdict])).toEqual([
-      // The read may be old, if 0 was there at the start.
+      // The read may be ordered first, if the initial value was 0.
       ['sequential', 'unknown'],
       ['linearizable', 'violated'],
     ])
   })
 
-  it.each([false, true])('is read as its format means it, unless told otherwise; streamed: %s', (stream) => {
+  it.each([false, true])("uses the format's defaults unless options override them; streamed: %s", (stream) => {
     const nil = edn('0 :invoke :write 1', '0 :ok :write 1', '1 :invoke :read nil', '1 :ok :read nil')
     const verdict = (text: string, options: VerifyFileOptions): string => `${verified(text, { stream, ...options }).judgements[0]?.verdict}`
     expect(verdict(nil, {})).toBe('holds')
@@ -90,14 +90,14 @@ describe('the history in a file', () => {
     expect(verdict(edn('0 :invoke :read nil', '0 :ok :read 7'), { reading: { initial: 8 } })).toBe('violated')
   })
 
-  it.each([false, true])('of several objects is split, and the one that fails named; streamed: %s', (stream) => {
+  it.each([false, true])('splits a history by key, and names the failing key; streamed: %s', (stream) => {
     const { independent, judgements, operations } = verified(keyed, { stream, independent: true, initial: null })
     expect(independent).toBe(true)
     expect(judgements).toMatchObject([{ verdict: 'violated', key: ':y', objects: 2 }])
     expect(operations?.length ?? null).toBe(stream ? null : 2)
   })
 
-  it('is judged the same while it is read', () => {
+  it('gives the same result when streaming', () => {
     for (const text of [fresh, stale]) {
       const [held] = verified(text).judgements
       const [streamed] = verified(text, { stream: true }).judgements
@@ -110,13 +110,13 @@ describe('the history in a file', () => {
     }
   })
 
-  it('tells how far it is', () => {
+  it('reports progress', () => {
     const shares: number[] = []
     verified(fresh, { onProgress: (share) => shares.push(share) })
     expect(shares.at(-1)).toBe(1)
   })
 
-  it('ends in unknown at a limit', () => {
+  it('returns unknown at the time limit', () => {
     const many = (f: string, values: (i: number) => string): string[] => Array.from({ length: 24 }, (_, i) => `${i} ${f} ${values(i)}`)
     const hard = edn(
       ...many(':invoke :enqueue', (i) => `${i % 6}`),
@@ -143,7 +143,7 @@ describe('the history in a file', () => {
     ['history.txt', edn('1 :invoke :read nil', '0 :ok :read 1'), {}],
     ['history.txt', edn('0 :invoke :read nil', '0 :invoke :read nil'), {}],
     ['history.txt', 'neither this nor that', {}],
-  ])('is refused with its name: %s', (message, text, options) => {
+  ])('throws an error that names the file: %s', (message, text, options) => {
     expect(() => verified(text, options)).toThrow(HistoryError)
     expect(() => verified(text, options)).toThrow(message)
   })

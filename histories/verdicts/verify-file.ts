@@ -1,6 +1,6 @@
 /**
- * Judges the history in a file: reads it as its format means it, unless told otherwise, and by the specification that it names or
- * that its operations fit. A file that is too large to hold is judged while it is read.
+ * Checks a history file of single operations. The format supplies the default interpretation, and the specification is named by the file or
+ * inferred from its operations. Large files are checked as a stream. If a field is ambiguous, the file is checked under each meaning.
  */
 
 import { clock } from '../../core/clock.ts'
@@ -52,13 +52,16 @@ import { inapplicable, judgeByTimes, withoutTimes } from '../reading/without-tim
 import { reviewAmbiguities } from './ambiguities.ts'
 
 export interface VerifyFileOptions extends Omit<JudgeOptions, 'level'>, ReadFileOptions {
-  /** Instead of what the file says, or its operations fit. */
+  /** Overrides the specification that the file names, or that its operations match. */
   readonly spec?: Spec
   /** `linearizable` by default. */
   readonly levels?: readonly LevelName[]
-  /** Instead of what the format means. */
+  /** Overrides the format's meaning of failures, nil and the initial state. */
   readonly reading?: Reading
-  /** Whether to judge while reading, without holding the history; by default files of 64 MiB and more, for linearizability. */
+  /**
+   * Whether to check while reading, without holding the history in memory. Only linearizability supports this. By default, files of at
+   * least 64 MiB are streamed if possible.
+   */
   readonly stream?: boolean
 }
 
@@ -76,36 +79,36 @@ export interface FileVerdict {
   readonly file: string
   readonly format: FormatName
   readonly model: string
-  /** What it was judged by. */
+  /** The specification that was checked. */
   readonly spec: Spec
-  /** What the history left open, and how it was read. */
+  /** The interpretation that was used: the format's defaults, overridden by the options. */
   readonly reading: Reading
   /** Whether operations that touch overlap; null unless the format gives intervals, or the option was given and had an effect. */
   readonly ties: Ties | null
   readonly independent: boolean | null
-  /** The unit in which its times were read; `ns` by default. */
+  /** The unit in which times were read; `ns` by default. */
   readonly timeUnit?: TimeUnit
-  /** Whether its events stood in another order than that of their times, and were put into it. */
+  /** Whether the events had to be sorted by time. */
   readonly isSorted?: boolean
-  /** Whether no event says its process, so that all were taken for those of one client. */
+  /** Whether no event has a process, so that all were treated as one client. */
   readonly isOneClient?: boolean
-  /** Operations that were left out, since they failed, and so did not happen. */
+  /** The number of failed operations that were left out as having had no effect. */
   readonly failedOperations?: number
-  /** Completed reads of nil that were left out, since nobody knows what they returned. */
+  /** The number of reads of nil that were left out as having an unknown result. */
   readonly unknownReads?: number
-  /** Completed reads of values that nothing wrote, which were left out, since the history is only a part. */
+  /** The number of reads of never-written values that were left out, with `neverWritten: 'ignored'`. */
   readonly unwrittenReads?: number
   readonly events: number
-  /** Events of the nemesis and its like. */
+  /** The number of non-client events, such as those of the nemesis. */
   readonly annotations: number
-  /** The lines that hold no event; of a file that was judged while it was read, up to the end of the judgement. */
+  /** The lines that hold no event. For a streamed file, only those before the check ended. */
   readonly setAside?: SetAside | null
-  /** What the history lacks, and got so that it could be read. */
+  /** The repairs that were needed to read the history. */
   readonly mended?: Mended
   /** Complete sentences about input that was not used or had to be interpreted, and about options that had no effect. */
   readonly warnings: readonly string[]
   readonly judgements: readonly HistoryJudgement[]
-  /** What was judged; `null` where the history was not held. */
+  /** The operations that were checked; null if the file was streamed. */
   readonly operations: readonly Operation[] | null
 }
 
@@ -115,8 +118,13 @@ const allReadsUnknownWarning =
 const streamedFrom = 64 * 2 ** 20
 
 /**
- * @param path of the file; errors call it by `options.file`, or by its path
- * @throws HistoryError that names the file and the place in it
+ * Reads a history file and checks it, by default for linearizability.
+ * @param path the file to read; errors name it by `options.file` if that is set
+ * @throws HistoryError with the source location, if the file is invalid or the verdict depends on an ambiguous field
+ *
+ * @example
+ * const { judgements, warnings } = verifyFile('history.edn', { levels: ['linearizable', 'sequential'] })
+ * for (const { level, verdict } of judgements) console.log(level, verdict)
  */
 export function verifyFile(path: string, options: VerifyFileOptions = {}): FileVerdict {
   requireOptions('verifyFile', options, optionNames)
@@ -154,7 +162,7 @@ function checkAlternative(path: string, options: VerifyFileOptions, streams: boo
   }
 }
 
-/** One reading of a file, and what it is checked against. */
+/** The inputs of one pass over a file. */
 interface Check {
   readonly open: HistoryFiles
   /** The events of `open`; each is added to `survey` as it is read. */
@@ -246,7 +254,7 @@ function lineOf(open: OpenHistory, event: number): number | undefined {
   return undefined
 }
 
-/** What the options say, and for the rest what the format means; of failures, operation by operation. */
+/** Merges the reading options into the format's defaults. Per-operation `fail` settings are merged by operation. */
 function readingOf(format: Reading, { reading = {}, initial = reading.initial }: VerifyFileOptions, spec: Spec): Reading {
   const { fail } = reading
   if (typeof fail === 'object') {
@@ -265,7 +273,7 @@ function readingOf(format: Reading, { reading = {}, initial = reading.initial }:
   }
 }
 
-/** Why a history cannot be judged while it is read; null: it can. */
+/** Returns the reason why these options rule out streaming, or null if they allow it. */
 function whyHeld(levels: readonly LevelName[], { neverWritten }: Reading = {}): string | null {
   const other = levels.find((level) => level !== 'linearizable')
   if (other !== undefined) return `only linearizability can be checked while streaming, and ${other} needs the whole history`
@@ -301,9 +309,9 @@ function checkHeld(check: Check, levels: readonly LevelName[]): Checked {
 }
 
 /**
+ * Checks linearizability while reading. Returns null to request an in-memory check, if only that can order the events with equal times.
  * @param reopen starts another pass over the file
- * @param canHold whether the file is small enough to be held
- * @returns null if the file can be held, and only that decides the order of its events with equal times
+ * @param canHold whether the file is small enough to be read into memory
  */
 function checkStreamed(check: Check, reopen: () => HistoryFiles, canHold: boolean): Checked | null {
   const { open, survey, isInitialExplicit } = check
@@ -355,7 +363,7 @@ function requireSortedRest({ events }: HistoryFiles): void {
   }
 }
 
-/** A specification of the user's own says how its objects start; those of the library have only a default. */
+/** Whether the initial state is certain: given as an option, or defined by a custom specification. Built-in ones have only a default. */
 function isStartKnown(spec: Spec, { initial }: JudgeOptions): boolean {
   return initial !== undefined || specs.get(spec.name) !== spec
 }
@@ -381,10 +389,13 @@ function streamed(events: Iterable<HistoryEvent<Value>>, spec: Spec, reading: Re
   }
 }
 
-/** A beginning of so many events is held to find what matters in it. */
+/** The most events that are read into memory to explain a streamed violation. */
 const heldMax = 500_000
 
-/** What is judged while it is read has no evidence but the end; as much of the file as that took is read again. */
+/**
+ * Adds evidence to a streamed violation by reading the first `events` events again and checking them in memory. The verdict becomes unknown
+ * if another initial value would explain them.
+ */
 function withEvidence(
   judgement: HistoryJudgement,
   again: () => Iterable<HistoryEvent<Value>>,
@@ -411,9 +422,9 @@ function withEvidence(
   return { ...judgement, decision: { ...found.decision, algorithm: decision.algorithm } as Decision }
 }
 
-/** Where several specifications have the operations of a history, these are what most people mean. */
+/** Preferred if several specifications have all operations of a history. */
 const preferred = ['register', 'cas-register']
-/** It shares names with simpler ones, and is told by those that it does not share. */
+/** Shares operation names with simpler specifications, so it is chosen only if no other matches. */
 const lastChoice = 'etcd'
 
 function specOf(open: OpenHistory, events: Peeked, file: string): Spec {

@@ -1,4 +1,4 @@
-/** Judges the transactions in a file: its format and kind are told as for other histories, and it is read without holding its events. */
+/** Checks the isolation levels of a file of transactions. */
 import { HistoryError } from '../../core/history-error.ts'
 import { optionsIn, requireOptions } from '../../core/history-options.ts'
 import type { IsolationJudgement, IsolationOptions, LevelJudgement, Value } from '../../properties/index.ts'
@@ -12,9 +12,9 @@ import type { Mended } from '../reading/repairs.ts'
 import { reviewAmbiguities } from './ambiguities.ts'
 
 export interface VerifyTransactionsOptions extends IsolationOptions, ReadFileOptions {
-  /** Instead of what the first steps show. */
+  /** Overrides the model, which is otherwise inferred from the steps. */
   readonly model?: TransactionModel
-  /** The value of registers before anything is written, besides null. */
+  /** The initial value of registers, in addition to null. */
   readonly initial?: Value
 }
 
@@ -27,9 +27,9 @@ export interface TransactionsVerdict {
   readonly annotations: number
   /** The lines that hold no event. */
   readonly setAside?: SetAside | null
-  /** What the history lacks, and got so that it could be read. */
+  /** The repairs that were needed to read the history. */
   readonly mended?: Mended
-  /** How what the history leaves open was read. */
+  /** The interpretation that was used. */
   readonly reading: {
     readonly neverWritten: 'violation' | 'ignored'
     readonly versions?: 'sequential' | 'linearizable'
@@ -41,8 +41,13 @@ export interface TransactionsVerdict {
 }
 
 /**
- * @param path of the file; errors call it by `options.file`, or by its path
- * @throws HistoryError that names the file and the place in it
+ * Reads a file of transactions and checks isolation levels.
+ * @param path the file to read; errors name it by `options.file` if that is set
+ * @throws HistoryError with the source location, if the file is invalid or the verdict depends on an ambiguous field
+ *
+ * @example
+ * const { judgement } = verifyTransactionsFile('history.edn', { levels: ['serializable'] })
+ * console.log(judgement.levels[0]?.verdict)
  */
 export function verifyTransactionsFile(path: string, options: VerifyTransactionsOptions = {}): TransactionsVerdict {
   requireOptions('verifyTransactionsFile', options, { ...isolationOptionNames, ...transactionOptionNames })

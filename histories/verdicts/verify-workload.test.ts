@@ -19,8 +19,8 @@ function verified(text: string | Uint8Array, options: VerifyWorkloadOptions = {}
 
 const set = '[0 :invoke :add 1]\n[0 :ok :add 1]\n[:nemesis :info :kill nil]\n[1 :invoke :read nil]\n[1 :ok :read #{}]\n'
 
-describe('a workload in a file', () => {
-  it('is judged, with what it was judged by', () => {
+describe('verifyWorkloadFile', () => {
+  it('returns the verdict with its model and evidence', () => {
     const found = verified(set)
     expect(found).toMatchObject({ kind: 'workload', file: 'history.txt', format: 'jepsen-edn', model: 'set', annotations: 1, options: {} })
     expect(levelVerdicts(found)).toEqual(['violated'])
@@ -48,7 +48,7 @@ describe('a workload in a file', () => {
     })
   })
 
-  it('may be packed, in any format whose order of events is that of time, and tells how far it was read', () => {
+  it('reads gzipped JSON, and reports progress', () => {
     const shares: number[] = []
     const lines = ['invoke', 'ok'].map((type) => `{"process": 0, "type": "${type}", "f": "increment", "value": null}\n`).join('')
     const found = verified(gzipSync(lines), { onProgress: (share) => shares.push(share) })
@@ -56,13 +56,13 @@ describe('a workload in a file', () => {
     expect(shares.at(-1)).toBe(1)
   })
 
-  it('that is cut off is refused, at its place', () => {
+  it('rejects a truncated or empty file with a location', () => {
     expect(() => verified(set.slice(0, -3))).toThrow(/^history\.txt:5:/)
     expect(() => verified('')).toThrow(/^history\.txt:1:1: the file is empty/)
   })
 })
 
-describe('the workload of a history', () => {
+describe('the inferred workload', () => {
   const events = (...all: readonly (readonly [HistoryEvent['type'], string, Value])[]): HistoryEvent<Value>[] =>
     all.map(([type, f, value], index) => ({ index, process: 0, type, f, value }))
 
@@ -80,7 +80,7 @@ describe('the workload of a history', () => {
     [null, 'adds, and reads of a map', events(['invoke', 'add', 1], ['ok', 'read', { a: 1 }])],
     [null, 'reads of a list alone', events(['invoke', 'read', null], ['ok', 'read', [1]])],
     [null, 'nothing', []],
-  ])('is %s of %s', (name, _, history) => {
+  ])('is %s for %s', (name, _, history) => {
     expect(workloadOf(history)).toBe(name)
   })
 })

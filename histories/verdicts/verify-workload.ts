@@ -1,4 +1,4 @@
-/** Judges the history in a file by the invariant of its workload: that of a bank, a counter, a set, a long fork or logs of messages. */
+/** Checks a history file against the invariant of a Jepsen workload: bank, counter, set, long-fork or kafka. */
 
 import { clock } from '../../core/clock.ts'
 import { HistoryError } from '../../core/history-error.ts'
@@ -17,9 +17,9 @@ import { reviewAmbiguities } from './ambiguities.ts'
 import { workloadOf } from './workload-of.ts'
 
 export interface VerifyWorkloadOptions extends ReadFileOptions {
-  /** Instead of what the operations show. */
+  /** Overrides the workload, which is otherwise inferred from the operations. */
   readonly model?: WorkloadName
-  /** What a bank holds at first, balances by account or their total; what a counter starts from; the list of what is in a set. */
+  /** The initial state: a bank's balances by account or their total, a counter's value, or a set's elements. */
   readonly initial?: Value
   /** Whether the accounts of a bank may be overdrawn. */
   readonly negativeBalances?: boolean
@@ -31,11 +31,11 @@ export interface WorkloadVerdict {
   readonly format: FormatName
   readonly model: WorkloadName
   readonly independent: boolean | null
-  /** Events of the nemesis and its like. */
+  /** The number of non-client events, such as those of the nemesis. */
   readonly annotations: number
   /** The lines that hold no event. */
   readonly setAside?: SetAside | null
-  /** What the history lacks, and got so that it could be read. */
+  /** The repairs that were needed to read the history. */
   readonly mended?: Mended
   /** The clients' events. */
   readonly history: readonly HistoryEvent<Value>[]
@@ -48,8 +48,13 @@ export interface WorkloadVerdict {
 }
 
 /**
- * @param path of the file; errors call it by `options.file`, or by its path
- * @throws HistoryError that names the file and the place in it
+ * Reads a history file and checks the invariant of its workload.
+ * @param path the file to read; errors name it by `options.file` if that is set
+ * @throws HistoryError with the source location, if the file is invalid or the verdict depends on an ambiguous field
+ *
+ * @example
+ * const { decision } = verifyWorkloadFile('bank.edn', { model: 'bank', initial: 100 })
+ * console.log(decision.verdict, decision.findings)
  */
 export function verifyWorkloadFile(path: string, options: VerifyWorkloadOptions = {}): WorkloadVerdict {
   requireOptions('verifyWorkloadFile', options, { ...readFileOptionNames, model: true, initial: true, negativeBalances: true })

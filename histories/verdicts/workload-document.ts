@@ -1,9 +1,9 @@
-/** What was found of a workload in a file, as plain data for other programs; the names stay as they are once published. */
+/** Converts a workload verdict to JSON. Published field names must not change. */
 import { eventsAt } from '../reading/events-at.ts'
 import { mendedField } from '../reading/repairs.ts'
 import type { WorkloadVerdict } from './verify-workload.ts'
 
-/** Evidence is what was compared, and up to ten findings of each name, each with its events. */
+/** Returns the JSON document of a workload verdict. Its evidence has a summary, the counts, and each finding with its events. */
 export function workloadDocument(found: WorkloadVerdict): Readonly<Record<string, unknown>> {
   const { file, format, model, independent, annotations, setAside = null, mended, history, options, decision, seconds } = found
   const { verdict, findings, counts, operations, note } = decision

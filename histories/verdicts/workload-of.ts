@@ -1,9 +1,9 @@
-/** Tells which of Jepsen's workloads a history is of, by its operations and by what its reads returned. */
+/** Infers the Jepsen workload of a history from its operation names and the results of its reads. */
 import { isList, isRecord } from '../../core/value.ts'
 import type { HistoryEvent, Value, WorkloadName } from '../../properties/index.ts'
 import { isTransaction } from '../reading/history-kind.ts'
 
-/** @returns `null` where the events do not tell */
+/** Returns null if the events do not identify a workload. */
 export function workloadOf(events: readonly HistoryEvent<Value>[]): WorkloadName | null {
   const names = new Set(events.map(({ f }) => f))
   if (names.has('transfer')) return 'bank'

@@ -7,7 +7,7 @@ import { bank } from './index.ts'
 
 const accounts = ['a', 'b'] as const
 
-describe('a bank whose balances at the start are unknown', () => {
+describe('a bank with unknown initial balances', () => {
   it.each([
     ['holds', 'transfer {"from":"a","to":"b","amount":4}; read = {"a":0,"b":4}'],
     ['holds', 'transfer {"from":"a","to":"b","amount":4}'],
@@ -23,7 +23,7 @@ describe('a bank whose balances at the start are unknown', () => {
     expect(verdictOf(bank, sequenceOf(sequence))).toBe(verdict)
   })
 
-  it('is judged as if every start had been tried', () => {
+  it('gets the same verdict as trying every initial state', () => {
     const account = fc.constantFrom(...accounts)
     const transfer = fc
       .record({ from: account, to: account, amount: fc.nat({ max: 3 }), fails: fc.boolean() })
@@ -33,7 +33,7 @@ describe('a bank whose balances at the start are unknown', () => {
     fc.assert(
       fc.property(fc.array(transfer, { maxLength: 4 }), fc.option(read), (transfers, last) => {
         const sequence = sequenceOf([...transfers, ...(last === null ? [] : [last]), 'read ?'].join('; '))
-        // Nobody needs more than all transfers together.
+        // No account needs more than the sum of all transfers.
         const starts = Array.from({ length: 17 * 17 }, (_, i): Value => ({ a: i % 17, b: Math.floor(i / 17) }))
         const expected = starts.some((start) => verdictOf(bank, sequence, start) === 'holds') ? 'holds' : 'violated'
         expect(`${verdictOf(bank, sequence)}: ${sequence}`).toBe(`${expected}: ${sequence}`)

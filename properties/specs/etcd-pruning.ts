@@ -1,7 +1,7 @@
 /**
- * What the responses of etcd tell of all its states. Each change of a key has a revision of its own, and what is read of a key says at which
- * revisions it was created and last written, and how often. So it is known in advance which revisions are taken, and of most keys what has
- * happened to them. What is left open is which operations of unknown outcome took the other revisions.
+ * Prunes the search over etcd histories. Every update has its own revision, and a read reports each key's creation revision, last
+ * modification and version. The responses therefore fix in advance which revisions are taken and the state of most keys at those revisions.
+ * The search only has to assign the remaining revisions to indeterminate operations.
  */
 import { firstWhere } from '../../core/bisect.ts'
 import { pushTo } from '../../core/groups.ts'
@@ -9,7 +9,7 @@ import { isList, isRecord, keyOf, type Value } from '../../core/value.ts'
 import type { Operation } from '../spec.ts'
 import { agrees, type EtcdStore, type EtcdTransaction, type StoredEntry, word } from './etcd-store.ts'
 
-/** A key is like this from one revision to another; `null`: it is not there. */
+/** The observed fields of a key from revision `from` to `until`, inclusive. `entry` is null if the key was absent. */
 interface Fact {
   readonly from: number
   readonly until: number
@@ -18,16 +18,18 @@ interface Fact {
 
 type EtcdCall = readonly [f: string, input: Value]
 
-/** @returns whether a state can occur where all operations are explained */
+/** Returns a predicate for the states that can occur in a linearization. */
 export function foresight(operations: readonly Operation[], initial: EtcdStore): (state: EtcdStore) => boolean {
   const known = new Known(operations, initial)
   return (state) => known.allows(state)
 }
 
-/** What is written in place of a value that nobody saw. */
+/** Replaces written values that were never observed. */
 const unseen: Value = { unseen: true }
 
-/** Writes of values that no response and no comparison contains are alike. */
+/**
+ * Returns a function that canonicalizes a crashed operation: puts of values that occur in no response or comparison are interchangeable.
+ */
 export function simplified(operations: readonly Operation[]): (crashed: Operation) => Operation {
   const seen = new Set<string>()
   const see = (value: Value | undefined): void => {
@@ -38,7 +40,7 @@ export function simplified(operations: readonly Operation[]): (crashed: Operatio
     see(output)
     for (const [, field, relation, value] of f === 'txn' ? ((input as unknown as EtcdTransaction).compare ?? []) : []) {
       if (word(field) !== 'value') continue
-      // Which of two texts is greater depends on what they are.
+      // An ordering comparison depends on the actual values, so nothing can be replaced.
       if (word(relation) !== '=' && word(relation) !== '!=') return (crashed) => crashed
       seen.add(keyOf(value))
     }
@@ -55,7 +57,10 @@ export function simplified(operations: readonly Operation[]): (crashed: Operatio
   }
 }
 
-/** A transaction that writes only where its comparisons are true; its one request alone always does. */
+/**
+ * Returns the single request of a transaction's success branch as an unconditional operation. Returns null if the operation is not a
+ * transaction, that branch has another number of requests, or the failure branch writes.
+ */
 export function unconditional(operation: Operation): Operation | null {
   if (operation.f !== 'txn') return null
   const { success: [only, ...others] = [], failure = [] } = operation.input as unknown as EtcdTransaction
@@ -63,7 +68,7 @@ export function unconditional(operation: Operation): Operation | null {
   return { ...operation, f: word(only[0]), input: only[1] }
 }
 
-/** Whether a request changed nothing, as its response shows. */
+/** Whether the response shows that a request changed nothing. */
 export function changesNothing({ f, input, output }: Operation): boolean {
   if (!isRecord(output)) return false
   if (f === 'delete') return output['deleted'] === 0
@@ -72,23 +77,24 @@ export function changesNothing({ f, input, output }: Operation): boolean {
   )
 }
 
-/** Revisions only grow. */
+/** Whether the store is already past the revision of the response. Revisions never decrease. */
 export function isTooLate({ revision }: EtcdStore, { output }: Operation): boolean {
   return isRecord(output) && typeof output['revision'] === 'number' && output['revision'] < revision
 }
 
+/** The constraints that the responses of a history put on the state at each revision. */
 class Known {
-  /** By key, and then by the revision from which they hold. */
+  /** Facts by key, then by presence and first revision, so that repeated observations are merged. */
   readonly #found = new Map<string, Map<string, Fact>>()
-  /** By key, rising. */
+  /** Facts by key, sorted by their last revision. */
   readonly #facts = new Map<string, readonly Fact[]>()
   /** By key, the revisions at which it was certainly written. */
   readonly #writes = new Map<string, number[]>()
-  /** The revisions that are certainly taken. */
+  /** The revisions of operations that certainly changed a key, in ascending order. */
   readonly #taken: readonly number[]
-  /** Values that one operation writes, with the revision at which they were read. */
+  /** For each key and value that only one operation writes, its observed `mod_revision`. */
   readonly #placed = new Map<string, number>()
-  /** How often one operation writes the same key, at most. */
+  /** An upper bound on how often one operation writes the same key. */
   #repeats = 1
 
   constructor(operations: readonly Operation[], initial: EtcdStore) {
@@ -130,11 +136,11 @@ class Known {
     return true
   }
 
-  /** Whether a key can become what is known of it at a later revision. */
+  /** Whether a key's current entry is consistent with a fact about this or a later revision. */
   #leadsTo({ from, entry }: Fact, key: string, now: StoredEntry | undefined, revision: number): boolean {
     if (from <= revision) return entry === null ? now === undefined : agrees(entry, now)
     const { create_revision: created, version } = entry ?? {}
-    // Until it is created anew, anything may happen to it.
+    // If the key is created again later, its current entry is unconstrained.
     if (typeof created !== 'number' || created > revision) return true
     if (now?.create_revision !== created) return false
     if (typeof version !== 'number') return true
@@ -154,7 +160,7 @@ class Known {
     this.#learnWrites(steps, revision, taken)
   }
 
-  /** What a transaction has found: where it puts something, before its own revision. */
+  /** Records the facts that a transaction observed. If it puts, they hold at the revision before its own. */
   #learnReads(
     input: Value,
     steps: readonly EtcdCall[],
@@ -162,7 +168,7 @@ class Known {
     revision: number,
   ): void {
     const isPutting = steps.some(([name]) => word(name) === 'put')
-    // One that only deletes may have found nothing, and has then no revision of its own.
+    // A transaction that only deletes may have deleted nothing, so it is unclear whether the revision is its own.
     if (!isPutting && steps.some(([name]) => word(name) === 'delete')) return
     const before = isPutting ? revision - 1 : revision
     const { compare = [] } = input as unknown as EtcdTransaction
@@ -173,14 +179,14 @@ class Known {
       if (isRecord(response)) this.#learnRange(steps[i]?.[1] ?? null, response['kvs'], revision)
   }
 
-  /** What a request leaves behind. */
+  /** Records the state in which a request's writes leave their keys. */
   #learnWrites(steps: readonly EtcdCall[], revision: number, taken: Set<number>): void {
     const left = new Map<string, Fact['entry']>()
     for (const [name, argument] of steps) {
       if (word(name) === 'put' && isRecord(argument))
         left.set(String(argument['key']), { value: argument['value'] ?? null, mod_revision: revision })
       if (word(name) !== 'delete') continue
-      // Of many keys, it may be any.
+      // A range deletion may affect any key, so record nothing.
       if (isList(argument)) return
       left.set(String(argument), null)
     }
@@ -215,7 +221,7 @@ class Known {
   }
 }
 
-/** How many of some rising numbers are greater than one, and at most another. */
+/** Counts the elements of an ascending array that are greater than `above` and at most `most`. */
 function between(numbers: readonly number[], above: number, most: number): number {
   const after = (bound: number): number => firstWhere(0, numbers.length, (i) => (numbers[i] as number) > bound)
   return after(most) - after(above)
@@ -230,7 +236,7 @@ function stepsOf(input: Value, succeeded: boolean): readonly EtcdCall[] {
   return succeeded ? success : failure
 }
 
-/** What an operation may write, whatever comes of it. */
+/** Returns every put that an operation may perform, in either branch. */
 function putsIn({ f, input }: Operation): readonly { readonly key: string; readonly value: Value }[] {
   const steps: readonly EtcdCall[] = f === 'txn' ? [...stepsOf(input, true), ...stepsOf(input, false)] : [[f, input]]
   return steps.flatMap(([name, put]) => (word(name) === 'put' ? [put as { readonly key: string; readonly value: Value }] : []))

@@ -1,7 +1,7 @@
-/** What a server as etcd is one holds, and the words of its requests and responses. */
+/** The state of an etcd server, and the types shared by its requests and responses. */
 import { equal, isList, isRecord, type Value } from '../../core/value.ts'
 
-/** As etcd names its fields; `lease` only where there is one. */
+/** The entry of a key, with etcd's field names. `lease` is set only if the key has one. */
 export type StoredEntry = {
   readonly value: Value
   readonly create_revision: number
@@ -13,7 +13,7 @@ export type StoredEntry = {
 export type EtcdStore = {
   readonly revision: number
   readonly keys: { readonly [key: string]: StoredEntry }
-  /** Those that were granted and not revoked. */
+  /** The leases that were granted and not revoked. */
   readonly leases: readonly Value[]
 }
 
@@ -25,7 +25,7 @@ export interface EtcdTransaction {
   readonly failure?: readonly (readonly [f: string, input: Value])[]
 }
 
-/** What was recorded of a response is part of the right one. */
+/** Whether a recorded response matches the expected one. Fields that were not recorded are not compared, except inside a `value`. */
 export function agrees(recorded: Value, right: Value | undefined): boolean {
   if (isList(recorded)) return isList(right) && recorded.length === right.length && recorded.every((one, i) => agrees(one, right[i]))
   if (isRecord(recorded) && isRecord(right))
@@ -35,7 +35,7 @@ export function agrees(recorded: Value, right: Value | undefined): boolean {
   return right !== undefined && equal(recorded, right)
 }
 
-/** Names inside a transaction may be keywords, as Jepsen writes them. */
+/** Strips the colon of a keyword, since Jepsen writes names inside transactions as keywords. */
 export function word(name: Value | undefined): string {
   return String(name).replace(/^:/, '')
 }

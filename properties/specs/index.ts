@@ -1,4 +1,4 @@
-/** The specifications that come with the library, by name. */
+/** The built-in specifications. */
 import type { Spec } from '../spec.ts'
 import { bank } from './bank.ts'
 import { counter } from './counter.ts'
@@ -38,7 +38,7 @@ export {
   uniqueIds,
 }
 
-/** In the order in which they are listed to people. */
+/** All specifications by name, in the order in which messages list them. */
 export const specs: ReadonlyMap<string, Spec> = new Map(
   [
     register,

@@ -1,18 +1,18 @@
-/** Ids that nobody else gets, and numbers that only grow. */
+/** Specifications for unique IDs and monotonic numbers. */
 import { equal, type Value } from '../../core/value.ts'
 import { growingMonitor } from '../monitors/growing.ts'
 import { uniqueMonitor } from '../monitors/unique.ts'
 import { list, noArgument, number } from '../signature.ts'
 import { defineSpec, type Spec } from '../spec.ts'
 
-/** `generate` returns an id that it has never returned before. */
+/** `generate` returns an ID that it has never returned before. */
 export const uniqueIds: Spec<readonly Value[]> = defineSpec<readonly Value[]>({
   name: 'unique-ids',
   about: 'Ids: generate (returns one that nobody has got before)',
   initial: [],
   operations: {
     generate: (ids, _, { output }) => {
-      // Nobody knows which id a crashed call got: no other can be held against it.
+      // The ID of a crashed call is unknown, so it cannot conflict with another.
       if (output === undefined) return {}
       return ids.some((id) => equal(id, output)) ? 'it was returned before' : { state: [...ids, output] }
     },
@@ -23,7 +23,7 @@ export const uniqueIds: Spec<readonly Value[]> = defineSpec<readonly Value[]>({
   monitors: [uniqueMonitor],
 })
 
-/** `next` returns a number greater than all before, `read` one that is not smaller than any before. */
+/** `next` returns a number greater than all earlier results, and `read` one that is at least as great. */
 export const growing: Spec<number | null> = defineSpec<number | null>({
   name: 'growing',
   about: 'A timestamp or counter that only grows: next (greater than all before), read (not smaller)',

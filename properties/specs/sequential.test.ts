@@ -1,4 +1,4 @@
-/** What each specification allows and refuses, one operation after the other: `f input = output`. */
+/** Sequential histories that each specification must accept or reject, written as `f input = output`. */
 import { describe, expect, it } from 'vitest'
 import type { Value } from '../../core/value.ts'
 import type { Spec } from '../spec.ts'
@@ -145,7 +145,7 @@ const table: readonly (readonly [Spec, Sequences])[] = [
       'increment 5; decrement 2; read = 3',
       // Jepsen echoes the argument.
       'add 2; add 2 = 2; read = 4',
-      // Others answer with the new value.
+      // Other programs record the new value.
       'add 3 = 3; add 2 = 5; increment = 6',
       'add 1 crashes; read = 0; read = 1',
       'add -1; read = -1',
@@ -249,7 +249,7 @@ const table: readonly (readonly [Spec, Sequences])[] = [
   rows(log, {
     allows: [
       'append 7 = 0; append 8 = 1; read = [7,8]; get 0 = 7; get 1 = 8; get 2 = null',
-      // An echo says nothing of the offset.
+      // An echo does not constrain the offset.
       'append 7 = 7; append 8; read = [7,8]',
       'append 7 crashes; append 8 = 0; append 9 = 2; read = [8,7,9]',
       'read = []',
@@ -334,12 +334,12 @@ describe.each(table.map(([spec, sequences]) => [spec.name, spec, sequences] as c
     expect(verdictOf(spec, sequenceOf(sequence), initial)).toBe('holds')
   })
 
-  it.each(refuses)('refuses %s', (sequence) => {
+  it.each(refuses)('rejects %s', (sequence) => {
     expect(verdictOf(spec, sequenceOf(sequence), initial)).toBe('violated')
   })
 })
 
-describe('a bank whose accounts nobody told', () => {
+describe('a bank with unknown initial balances', () => {
   it.each([
     ['holds', 'read = {"a":1,"b":2}; transfer {"from":"b","to":"a","amount":2}; read = {"a":3,"b":0}'],
     ['violated', 'read = {"a":1,"b":2}; read = {"a":2,"b":2}'],
@@ -351,7 +351,7 @@ describe('a bank whose accounts nobody told', () => {
 })
 
 describe('a multi-register', () => {
-  it('says what its transactions are made of', () => {
+  it('rejects an invalid step', () => {
     expect(() => verdictOf(multiRegister, sequenceOf('txn ["write"]'))).toThrow('event 0: write is not a step of a multi-register')
   })
 })
@@ -362,12 +362,12 @@ describe('the locks', () => {
     ['mutex', 'violated', '0 acquire, 0 ok, 1 acquire, 1 ok, 0 release, 0 ok'],
     ['mutex', 'violated', '0 acquire, 0 ok, 1 release, 1 ok'],
     ['mutex', 'holds', '0 acquire, 0 ok, 1 release, 1 fail'],
-    // It may have been released; nobody else can have done that.
+    // The pending release may have taken effect, but only if it is the owner's.
     ['mutex', 'holds', '0 acquire, 0 ok, 0 release, 1 acquire, 1 ok'],
     ['mutex', 'violated', '0 acquire, 0 ok, 1 acquire, 2 release, 1 ok'],
     ['fenced-lock', 'violated', '0 acquire, 0 ok 1, 0 release, 0 ok, 1 acquire, 1 ok 1'],
     ['fenced-lock', 'holds', '0 acquire, 1 acquire, 0 ok 1, 0 release, 1 ok 2, 0 ok'],
-    // A semaphore does not know who holds what.
+    // A semaphore does not track owners.
     ['semaphore', 'holds', '0 acquire, 0 ok, 1 release, 1 ok, 1 acquire, 1 ok'],
   ])('%s: %s: %s', (name, verdict, history) => {
     expect(verdictOf(specs.get(name) as Spec, history)).toBe(verdict)
@@ -375,7 +375,7 @@ describe('the locks', () => {
 })
 
 describe('the list of specifications', () => {
-  it('has every one under its name, with a sentence about it, and a row above unless it is timed', () => {
+  it('has each under its own name, with a description, and with test sequences unless it is timed', () => {
     for (const [name, spec] of specs) {
       expect(spec.name).toBe(name)
       expect(spec.about).not.toBe('')
