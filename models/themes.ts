@@ -1,6 +1,6 @@
-/** Where to look for a model, and what else people call what it is about. */
+/** Themes and aliases for finding models. */
 
-/** By theme, the names of its models, each with other names. */
+/** Maps each theme to its models, and each model to its aliases. */
 export const themes: Readonly<Record<string, Readonly<Record<string, readonly string[]>>>> = {
   'consensus and leaders': {
     raft: ['etcd', 'Consul', 'leader election', 'replicated log'],
@@ -125,13 +125,13 @@ export const themes: Readonly<Record<string, Readonly<Record<string, readonly st
   },
 }
 
-/** Whether a text has some words, with hyphens between them or without. */
+/** Returns whether `text` contains `words`, ignoring case and treating hyphens as spaces. */
 export function mentions(text: string, words: string): boolean {
   const [all, wanted] = [text, words].map((one) => one.toLowerCase().replaceAll('-', ' ')) as [string, string]
   return all.includes(wanted)
 }
 
-/** The models that something stands for, by their names, by other ones, or by their theme. */
+/** Returns the names of the models in the theme `text`, or else of those whose name or an alias contains it. */
 export function modelsCalled(text: string): string[] {
   const theme = Object.entries(themes).find(([heading]) => heading === text.toLowerCase())
   if (theme !== undefined) return Object.keys(theme[1])

@@ -3,7 +3,7 @@ import type { Instance } from '../../checker/index.ts'
 
 // biome-ignore format: one instance a line
 export const instances: readonly Instance[] = [
-  // Semi-synchronous and fenced, which is the default: the promises that it keeps, with reads at the primary.
+  // The default (semi-synchronous, fenced, reads at the primary) and its guarantees.
   { expect: 'holds', distinct: 292, generated: 613, depth: 11 },
   { constants: { clients: 'w r r' }, expect: 'holds', distinct: 392, generated: 939, depth: 11 },
   { constants: { failovers: 2 }, expect: 'holds', distinct: 1_171, generated: 2_525, depth: 14 },
@@ -20,7 +20,7 @@ export const instances: readonly Instance[] = [
   { constants: { clients: 'w w', failovers: 2, promise: 'noDivergence' }, expect: 'holds', distinct: 3_056, generated: 5_830, depth: 16 },
   { constants: { clients: 'w w', failovers: 2, promise: 'noResurrection' }, expect: 'holds', distinct: 3_056, generated: 5_830, depth: 16 },
 
-  // Synchronous, sticky and with tokens.
+  // Synchronous replication, sticky sessions and session tokens.
   { constants: { mode: 'sync' }, expect: 'holds', distinct: 240, generated: 481, depth: 11 },
   { constants: { mode: 'sync', hears: 1, clients: 'w w', failovers: 2, promise: 'durable' }, expect: 'holds', distinct: 4_178, generated: 7_322, depth: 17 },
   { constants: { mode: 'sync', failover: 'unfenced', clients: 'w w', promise: 'durable' }, expect: 'holds', distinct: 609, generated: 1_117, depth: 12 },
@@ -33,22 +33,22 @@ export const instances: readonly Instance[] = [
   { constants: { mode: 'async', failover: 'unfenced', clients: 'w w', promise: 'convergence' }, expect: 'holds', distinct: 415, generated: 807, depth: 10 },
   { constants: { mode: 'async', reads: 'any-replica', shipping: 'statement', failover: 'unfenced', clients: 'w w', promise: 'convergence' }, expect: 'holds', distinct: 899, generated: 2_037, depth: 14 },
 
-  // The price: who waits for all replicas waits for one that is down, and a session for its server, or for a write that is lost.
+  // Availability: a synchronous write waits for a failed replica, a sticky session for its server, and a token for a lost write.
   { constants: { clients: 'wr rr', promise: 'available' }, expect: 'holds', distinct: 348, generated: 799, depth: 12 },
   { constants: { mode: 'sync', clients: 'w', promise: 'available' }, expect: 'available', depth: 4 },
   { constants: { reads: 'sticky', clients: 'wr', promise: 'available' }, expect: 'available', depth: 5 },
   { constants: { mode: 'async', reads: 'session-token', clients: 'wr', promise: 'available' }, expect: 'available', depth: 3 },
 
-  // A write that was acknowledged is lost on failover: its primary had not shipped it, or not to the one that is promoted.
+  // A failover loses an acknowledged write that had not reached the promoted replica.
   { constants: { mode: 'async', clients: 'w', promise: 'durable' }, expect: 'durable', depth: 4 },
   { constants: { failover: 'unfenced', clients: 'w', promise: 'durable' }, expect: 'durable', depth: 5 },
   { constants: { hears: 1, clients: 'w', promise: 'durable' }, expect: 'durable', depth: 6 },
 
-  // A stale read: of one's own write, and of what another has written before.
+  // Stale reads that miss the client's own write or another client's.
   { constants: { mode: 'async', reads: 'any-replica', failover: 'none', clients: 'wr', promise: 'readYourWrites' }, expect: 'readYourWrites', depth: 3 },
   { constants: { mode: 'async', reads: 'session-token', failover: 'none', promise: 'linearizable' }, expect: 'linearizable', depth: 3 },
 
-  // Reads that go backwards from one replica to another, and a write that is seen before an older one.
+  // Reads that go back in time across replicas, and writes observed out of order.
   { constants: { mode: 'async', reads: 'any-replica', failover: 'none', promise: 'monotonicReads' }, expect: 'monotonicReads', depth: 4 },
   { constants: { mode: 'async', reads: 'replica', failover: 'none', promise: 'monotonicReads' }, expect: 'monotonicReads', depth: 6 },
   { constants: { servers: 2, hears: 1, mode: 'async', reads: 'replica', failover: 'none', promise: 'monotonicReads' }, expect: 'holds', distinct: 15, generated: 19, depth: 6 },
@@ -56,18 +56,18 @@ export const instances: readonly Instance[] = [
   { constants: { mode: 'async', reads: 'any-replica', failover: 'none', clients: 'ww rr', promise: 'monotonicWrites' }, expect: 'monotonicWrites', depth: 5 },
   { constants: { mode: 'async', reads: 'any-replica', failover: 'none', clients: 'w rw rr', promise: 'writesFollowReads' }, expect: 'writesFollowReads', depth: 6 },
 
-  // Split brain: both sides acknowledge writes, the second time with a replica that still follows the old primary.
+  // Split brain: two primaries acknowledge writes. In the second instance, a replica still follows the old primary.
   { constants: { mode: 'async', failover: 'unfenced', clients: 'w w', promise: 'onePrimary' }, expect: 'onePrimary', depth: 4 },
   { constants: { failover: 'unfenced', clients: 'w w', promise: 'onePrimary' }, expect: 'onePrimary', depth: 9 },
 
-  // Redis's WAIT: what it acknowledges survives, and still a read sees a write that is gone afterwards.
+  // Redis's WAIT: acknowledged writes survive, but a read can still return a write that is later lost.
   { constants: { mode: 'wait', clients: 'w w', promise: 'durable' }, expect: 'holds', distinct: 950, generated: 1_694, depth: 13 },
   { constants: { mode: 'wait', clients: 'w r r' }, expect: 'linearizable', depth: 6 },
   { constants: { mode: 'wait', promise: 'monotonicReads' }, expect: 'monotonicReads', depth: 6 },
   { constants: { mode: 'wait', failover: 'unfenced', clients: 'w r r' }, expect: 'linearizable', depth: 5 },
   { constants: { mode: 'wait', hears: 1, clients: 'w', promise: 'durable' }, expect: 'durable', depth: 6 },
 
-  // The constants of the known bugs, without them.
+  // The constants of the known bugs with the bugs switched off.
   { constants: { servers: 2, hears: 1, mode: 'sync', reads: 'primary', failover: 'fenced', clients: 'w', promise: 'durable' }, expect: 'holds', distinct: 20, generated: 21, depth: 7 },
   { constants: { servers: 2, hears: 1, mode: 'semi-sync', reads: 'primary', failover: 'fenced', clients: 'w', promise: 'durable' }, expect: 'holds', distinct: 20, generated: 21, depth: 7 },
   { constants: { servers: 3, mode: 'semi-sync', reads: 'primary', failover: 'fenced', clients: 'w', promise: 'durable' }, expect: 'holds', distinct: 92, generated: 137, depth: 9 },

@@ -1,31 +1,31 @@
 /**
- * One server: what it has executed, in order, and what it holds and has not executed yet. The register that clients see is what the
- * last executed transaction wrote.
+ * The state of one server: its executed transactions in order, and those stored but not yet executed. The register's value is that of the
+ * last executed transaction.
  *
- * A primary that waits for acknowledgements before it shows a write keeps it in its queue (MySQL 8.0 manual, 19.4.10, AFTER_SYNC: in
- * the binary log, and not yet committed); a replica has its relay log there.
+ * On a replica, `queue` is the relay log. On a primary, it holds writes that await acknowledgements before becoming visible (MySQL 8.0
+ * manual, 19.4.10, AFTER_SYNC: in the binary log but not yet committed).
  */
 import type { FamilyView, Id } from '../../checker/index.ts'
 import type { Content } from '../parts/clients.ts'
 
-/** A transaction. Its identity is the same on every server, whatever it did there (MySQL: GTIDs). */
+/** A transaction. Its ID is the same on every server, even if its effect differs (MySQL: GTIDs). */
 export interface ReplicationEntry {
   readonly id: number
-  /** What it wrote into the register of this server. */
+  /** The value that the transaction wrote on this server. */
   readonly value: number
-  /** The epoch of the primary that took it. */
+  /** The epoch of the primary that accepted the transaction. */
   readonly epoch: number
 }
 
 export interface ReplicationServer {
-  /** What it takes itself for. A primary that has been deposed does not know before it is told. */
+  /** The server's own view of its role. A deposed primary remains `primary` until it follows the new one. */
   role: 'primary' | 'replica'
   isUp: boolean
-  /** How many failovers the one had seen that told it its role. */
+  /** The number of failovers that this server has observed. */
   epoch: number
-  /** Executed, and shown to readers. */
+  /** Executed transactions, which are visible to readers. */
   log: ReplicationEntry[]
-  /** On disk, not executed. */
+  /** Transactions on disk but not yet executed. */
   queue: ReplicationEntry[]
 }
 
@@ -36,12 +36,12 @@ export function newServer(id: Id): ReplicationServer {
   return { role: id === 0 ? 'primary' : 'replica', isUp: true, epoch: 0, log: [], queue: [] }
 }
 
-/** What a reader gets. */
+/** Returns the value that a read at this server returns. */
 export function shown({ log }: ReplicationServer): Content {
   return log.at(-1)?.value ?? null
 }
 
-/** All that it has on disk, in order. */
+/** Returns all transactions on the server's disk, in order. */
 export function held({ log, queue }: ReplicationServer): readonly ReplicationEntry[] {
   return [...log, ...queue]
 }
@@ -50,18 +50,18 @@ export function has(entries: readonly ReplicationEntry[], id: number): boolean {
   return entries.some((entry) => entry.id === id)
 }
 
-/** The primary that a server follows: the one of its own epoch, even where another has been promoted since. */
+/** Returns the primary of the replica's own epoch, even if a newer one exists. Returns undefined for a primary. */
 export function sourceOf({ role, epoch }: ReplicationServer, servers: Servers): ReplicationServer | undefined {
   if (role === 'primary') return undefined
   return servers.find((other) => other.role === 'primary' && other.epoch === epoch)
 }
 
-/** The primary that was promoted last. */
+/** Returns the primary with the highest epoch. */
 export function currentPrimary(servers: Servers): ReplicationServer {
   return servers.filter(({ role }) => role === 'primary').reduce((one, other) => (other.epoch > one.epoch ? other : one))
 }
 
-/** Whether `one` has what `other` may lack: newer transactions, or more of the same epoch. */
+/** Returns whether `server` is ahead of `other`: its last transaction has a later epoch, or the same epoch and a higher position. */
 export function isMoreAdvanced(one: ReplicationServer, other: ReplicationServer): boolean {
   const [mine, its] = [held(one), held(other)]
   const [newest, itsNewest] = [mine.at(-1)?.epoch ?? -1, its.at(-1)?.epoch ?? -1]

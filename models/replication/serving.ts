@@ -1,4 +1,4 @@
-/** What servers do for clients: take writes, acknowledge them, and answer reads. */
+/** The client-facing operations of a server: accepting writes, acknowledging them and serving reads. */
 import { type Id, ids } from '../../checker/index.ts'
 import type { ReplicationBugs } from './bugs.ts'
 import { awaited, newClient, positionOf, programs, type SessionOperation, satisfies } from './clients.ts'
@@ -8,18 +8,18 @@ import { isReplicated } from './shipping.ts'
 import type { ReplicationConstants, ReplicationDraft, ReplicationState } from './state.ts'
 
 export interface Serving {
-  /** Who takes itself for the primary takes writes. Sessions with tokens ask that it has executed what they have seen. */
+  /** Returns whether the server is a live primary in its own view and satisfies the client's session token. */
   mayWrite(s: ReplicationState, client: Id, at: Id): boolean
-  /** The server takes a write. It shows it and acknowledges it, each at once or later. */
+  /** Accepts a write. The mode determines whether it becomes visible, and is acknowledged, now or later. */
   write(s: ReplicationDraft, client: Id, at: Id, operation: SessionOperation): void
-  /** Whether so many replicas have the write for which the client waits as the mode asks for. */
+  /** Returns whether enough replicas have the client's pending write to acknowledge it. */
   mayAnswer(s: ReplicationState, client: Id): boolean
-  /** The write for which the client waits is acknowledged, and shown now at the latest. */
+  /** Acknowledges the client's pending write, making it visible if it is not already. */
   answer(s: ReplicationDraft, client: Id): void
-  /** Whether the policy lets the client read at this server. */
+  /** Returns whether the read policy lets the client read at this server. */
   mayRead(s: ReplicationState, client: Id, at: Id): boolean
   read(s: ReplicationDraft, client: Id, at: Id): void
-  /** Clients that wait at the server get no answer, and give up: nobody knows what became of their writes. */
+  /** Terminates the clients with a write pending at the server. The outcome of those writes is indeterminate. */
   disconnect(s: ReplicationDraft, at: Id): void
 }
 
@@ -30,7 +30,7 @@ export function serving(c: ReplicationConstants, bug: ReplicationBugs): Serving 
   const isShownAtOnce = c.mode === 'wait' || isAnsweredAtOnce
   const tells = c.promise === 'linearizable' ? 'history' : isSessionPromise(c.promise) ? 'sessions' : null
 
-  /** The client has written, or seen, the transaction `id` at the server, and goes on. */
+  /** Completes the client's operation, which wrote or read transaction `id` at server `at`. */
   const end = (s: ReplicationDraft, client: Id, at: Id, id: number | null, value: number | null): void => {
     if (tells) s[tells].ok(client, value)
     const { answers, token } = s.client[client]

@@ -1,13 +1,13 @@
 /**
- * How transactions get from a primary to its replicas. A replica pulls what it lacks, in order, over a connection that keeps the
- * order; so what is on its way is what it has not pulled yet, and the only thing that a slow network changes is when it does.
+ * Log shipping. A replica pulls missing transactions in order over a FIFO connection, so a transaction in flight is simply one that it has
+ * not pulled yet.
  */
 import type { FamilyView } from '../../checker/index.ts'
 import type { ReplicationBugs } from './bugs.ts'
 import { has, held, type ReplicationEntry, type ReplicationServer, sourceOf } from './server.ts'
 import type { ReplicationConstants } from './state.ts'
 
-/** The next transaction that a replica asks its primary for: the first that it does not have (MySQL: auto-positioning by GTIDs). */
+/** Returns the first transaction of its primary that a replica lacks, if both are up (MySQL: GTID auto-positioning). */
 export function nextShipped(
   server: ReplicationServer,
   servers: FamilyView<ReplicationServer>,
@@ -21,8 +21,8 @@ export function nextShipped(
 }
 
 /**
- * What a transaction does on a replica. Its log says what it wrote on the primary; its statement is executed anew, and does the same
- * if it is deterministic.
+ * Returns a transaction as executed on a replica. Row-based shipping copies the primary's value. Statement-based shipping re-executes the
+ * statement, which gives the same value only if it is deterministic.
  */
 export function executedBy(
   replica: number,
@@ -34,12 +34,12 @@ export function executedBy(
   return { ...entry, value: entry.value + 10 * replica }
 }
 
-/** How many replicas must have a write before it is acknowledged: have received it, or, where all must agree, executed it. */
+/** Returns how many replicas must have received a write (or, in `sync` mode, executed it) before it is acknowledged. */
 export function acksNeeded({ mode, acks, servers }: Pick<ReplicationConstants, 'mode' | 'acks' | 'servers'>): number {
   return mode === 'async' ? 0 : mode === 'sync' ? servers - 1 : acks
 }
 
-/** Whether so many replicas that follow this primary have a transaction. */
+/** Returns whether at least `acksNeeded` replicas of this primary have the transaction. */
 export function isReplicated(
   primary: ReplicationServer,
   id: number,

@@ -1,4 +1,7 @@
-/** Balancers send the requests of sessions to servers, some of which fail. A session is known to one server, to all a little later, or to a shared store. */
+/**
+ * A load balancer in front of servers that may fail. Session data is stored on one server, replicated asynchronously, or held in a shared
+ * store.
+ */
 import { type Bug, cell, cells, defineModel, type Id, ids, type Model } from '../../checker/index.ts'
 import { instancesOf } from '../parts/bugs.ts'
 import { crash } from '../parts/failures.ts'
@@ -43,13 +46,13 @@ export const loadBalancer: Model = defineModel({
   state: (c) => ({
     server: cells(c.servers, { isUp: true as boolean, sessions: [] as number[] }),
     turn: cell(0),
-    /** The server that answered each client last, and the one that has its request. */
+    /** For each client: the server that last answered it, and (`asked`) the server that has its current request. */
     home: cells<Id | null>(c.clients, null),
     asked: cells<Id | null>(c.clients, null),
     answered: cells(c.clients, 0),
     crashes: cell(c.crashes),
     balancersWithAddress: cell([0]),
-    /** What has gone wrong: a session that was unknown, with its server up or down, and a request that nobody answered. */
+    /** Violations observed: a session not found, one not found although its server is up, and a request sent to a failed server. */
     wrong: cell({ isForgotten: false, isLost: false, isUnanswered: false }),
   }),
   actions: (on, c, bug) => ({
@@ -59,7 +62,7 @@ export const loadBalancer: Model = defineModel({
       when: (s, i) => s.asked[i] === null && s.answered[i] < c.requests,
       then: (s, i) => {
         const up = ids(c.servers).filter((j) => bug('no-health-checks') || s.server[j].isUp)
-        // The server that an address stands for, or the next one that is up.
+        // The server that the client's address maps to, or the next live one.
         const mapped = bug('mapped-by-live-servers') ? up[i % up.length] : (up.find((j) => j >= i % c.servers) ?? up[0])
         const load = (j: Id): number => s.asked.count((one) => one === j)
         const chosen = {
@@ -82,7 +85,7 @@ export const loadBalancer: Model = defineModel({
         const j = s.asked[i] as Id
         const [server, home] = [s.server[j], s.home[i]]
         s.asked[i] = null
-        // The client asks again.
+        // The request is lost, and the client retries.
         if (!server.isUp) return
         s.home[i] = j
         s.answered[i] += 1
@@ -104,7 +107,7 @@ export const loadBalancer: Model = defineModel({
         },
       }),
     }),
-    /** One server stays. */
+    /** The last server never crashes. */
     crash: on.action({ ...crash({ server: c.servers - 1 }, (server) => Object.assign(server, { sessions: [] })), by: 'server' }),
     ...(c.misses > 0 && {
       takeOver: on.action({

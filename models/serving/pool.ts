@@ -1,18 +1,15 @@
-/**
- * A pool of connections that requests borrow and give back. An answer that is still on its way when a connection is given back goes to whoever borrows it
- * next.
- */
+/** A connection pool. If a connection is returned with a response still pending, the next borrower receives that response. */
 import { cells, defineModel, type Id, ids, type Model, perId } from '../../checker/index.ts'
 
 interface Connection {
   user: Id | null
-  /** Whose questions will be answered on it, in this order. */
+  /** The requests whose responses are pending on this connection, in order. */
   answers: Id[]
 }
 
 interface Request {
   at: 'waiting' | 'connected' | 'asked' | 'answered' | 'cancelled'
-  /** Whose answer it got. */
+  /** The request whose response this one received. */
   got: Id | null
 }
 
@@ -85,14 +82,14 @@ export const pool: Model = defineModel({
           for (const j of [first as Id, ...others]) s.connection[j].user = null
         },
       }),
-      /** One request is enough. */
+      /** Cancelling one request is enough to show the bugs. */
       cancel: on.action({
         each: ids(1),
         when: (s, i) => s.request[i].at === 'asked',
         then: (s, i) => {
           s.request[i].at = 'cancelled'
           for (const j of usedBy(s, i)) {
-            // The connection is closed, and another one takes its place.
+            // The connection is closed and replaced.
             if (!bug('returned-with-an-answer-pending')) s.connection[j].answers = []
             if (!bug('leaked-on-error')) s.connection[j].user = null
           }

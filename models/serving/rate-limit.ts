@@ -1,4 +1,4 @@
-/** So many requests per window of time, counted by one node or by several. Time passes in ticks, of which a window has two. */
+/** Rate limiting on one or several nodes. A window lasts two ticks. */
 import { cell, cells, defineModel, type Id, ids, type Model, perId } from '../../checker/index.ts'
 import { rowsOf } from '../parts/tables.ts'
 
@@ -26,12 +26,12 @@ export const rateLimit: Model = defineModel({
   },
   state: (c) => ({
     now: cell(0),
-    /** When requests passed in this window. */
+    /** Times of the requests admitted in the last window. */
     passed: cell<number[]>([]),
-    /** The requests that are counted, and the tokens that are left: together, or of each node. */
+    /** Times of the counted requests, and the remaining tokens: one shared counter, or one per node. */
     counted: cells<readonly number[]>(c.counts === 'own' ? c.nodes : 1, []),
     tokens: cells(c.counts === 'own' ? c.nodes : 1, c.limit),
-    /** What a node has read, and will write back. */
+    /** With `read-then-write`: the counter value that each node has read and not yet written back. */
     read: cells<readonly number[] | null>(c.nodes, null),
   }),
   actions: (on, c, bug) => {

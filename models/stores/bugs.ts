@@ -1,4 +1,4 @@
-/** How stores have got elections and acknowledgements wrong, and the sizes of the searches that show it. */
+/** Known bugs in elections and acknowledgements, and the instances that reproduce them. */
 import type { Bug, Instance } from '../../checker/index.ts'
 import { instancesOf } from '../parts/bugs.ts'
 

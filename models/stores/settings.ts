@@ -1,4 +1,4 @@
-/** What makes a data store, as comparisons describe it. */
+/** The dimensions by which surveys classify data stores. */
 
 export const settings = {
   control: { default: 'locks', oneOf: ['none', 'locks', 'mvcc', 'serial'], about: 'what keeps two updates of a record apart' },

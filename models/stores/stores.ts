@@ -1,7 +1,9 @@
 /**
- * A data store as comparisons describe it. Where a server leads, the others copy it, and throw away what it lacks; where none does, all take writes and give each
- * other what they have. At most one fault happens: a server fails, power fails everywhere, or one server is cut off from the two others. There are no messages:
- * a server that is slow copies later.
+ * A generic data store, configured by the dimensions in settings.ts. With a leader, the other servers copy it and discard changes that it
+ * lacks. Without one, all servers accept writes and exchange them.
+ *
+ * At most one fault occurs: a crash, a power outage, or a partition that isolates one server. There are no messages; delay is modelled by
+ * copying later.
  */
 import { cell, cells, defineModel, type FamilyDraft, type Id, ids, type Model, monitor } from '../../checker/index.ts'
 import { sortBy } from '../../core/collections.ts'
@@ -16,11 +18,11 @@ import { tables } from './tables.ts'
 
 interface Client {
   readonly isDone: boolean
-  /** The server at which it has begun something that is not acknowledged. */
+  /** The server at which the client has an unacknowledged operation. */
   readonly at: Id | null
-  /** Whose change it has read before it writes; 0 for nobody's. */
+  /** For an update: the writer of the version that it read, or 0 for the initial value. */
   readonly read: number | null
-  /** The changes that it has made so far. */
+  /** Number of changes made so far. */
   readonly parts: number
 }
 
@@ -54,9 +56,9 @@ export const stores: Model = defineModel({
   state: (c) => ({
     server: cells<StoreServer>(3, (i) => ({ isUp: true, leads: i === 0 && c.failover !== 'peers', epoch: 0, held: [] })),
     client: cells<Client>(c.clients.split(' ').length, idle),
-    /** Whether a client has seen half of a change. */
+    /** Whether a client has seen only one record of a two-record write. */
     isTorn: cell(false as boolean),
-    /** How many faults may still happen, of whatever kind. */
+    /** Number of faults remaining, of any kind. */
     crashes: cell(1),
     cut: cell<Id | null>(null),
     ops: monitor(history(register)),
@@ -67,7 +69,7 @@ export const stores: Model = defineModel({
     const who = (letters: string): Id[] => ids(does.length).filter((i) => letters.includes(does[i] ?? ''))
     const anywhere = (letters: string): [Id, Id][] => who(letters).flatMap((i) => all.map((j): [Id, Id] => [i, j]))
     const isJudged = c.clients.includes('r')
-    /** Whether one change can span both records. */
+    /** Whether both records can be written atomically. */
     const isOne = c.scope === 'all' || (c.scope === 'group' && !c.isApart)
     const isReplaced = c.failover !== 'none' && c.failover !== 'peers'
     const isSynced = c.storage === 'synced'
@@ -77,18 +79,21 @@ export const stores: Model = defineModel({
       s.server[j].held = [...held, { client: i + 1, keys, epoch, clock: (held.at(-1)?.clock ?? 0) + 1, isSynced }]
       s.client[i] = { isDone: false, at: j, read, parts: s.client[i].parts + 1 }
     }
-    /** Server i keeps what its leader j has. */
+    /** Makes server i follow leader j, discarding the changes that j lacks. */
     const follow = (s: Draft, i: Id, j: Id, epoch: number): void => {
       s.server[i] = { isUp: true, leads: i === j, epoch, held: s.server[i].held.filter((one) => has(s.server[j], one)) }
     }
-    /** At any time, or once all is copied, and on disk where anything ever is. */
+    /**
+     * Returns whether a fault may occur now. With `isSettled`, only once every change is replicated and, unless storage is `memory`,
+     * synced.
+     */
     const mayFail = ({ crashes, server }: { readonly crashes: number; readonly server: Draft['server'] }): boolean => {
       const changes = server[0].held.length
       const isSafe = ({ held }: StoreServer): boolean =>
         held.length === changes && held.every((one) => one.isSynced || c.storage === 'memory')
       return crashes > 0 && (!c.isSettled || (changes > 0 && server.every(isSafe)))
     }
-    /** It loses what was in memory only. If nobody can replace a leader, it will lead again, and the others copy it anew. */
+    /** Drops the server's unsynced changes. A leader that cannot be replaced starts a new epoch, so the others resynchronize from it. */
     const fail = (server: StoreServer): void => {
       server.held = server.held.filter((one) => one.isSynced)
       server.leads &&= !isReplaced
@@ -113,7 +118,7 @@ export const stores: Model = defineModel({
           then: (s, i) => change(s, i, s.client[i].at as Id, 'y'),
         }),
       }),
-      /** Reads what it will update. With locks, only one client at a server may have done so; with serial execution, it writes in the same step. */
+      /** The read of a read-modify-write. Locks admit one such client per server, and serial execution writes in the same step. */
       beginUpdate: on.action({
         each: anywhere('u'),
         by: 'client',
@@ -127,7 +132,7 @@ export const stores: Model = defineModel({
           else s.client[i] = { ...idle, at: j, read }
         },
       }),
-      /** With versions, it is refused if there is a newer one than it has read. */
+      /** The write of a read-modify-write. MVCC rejects it if the record has changed since the read. */
       update: on.action({
         each: who('u'),
         by: 'client',
@@ -168,7 +173,7 @@ export const stores: Model = defineModel({
           }
         },
       }),
-      /** Takes the oldest change that it lacks; or, from a leader that is new to it, forgets what that one has not. */
+      /** Copies the oldest missing change. From a leader of a newer epoch, it first discards the changes that the leader lacks. */
       copy: on.action({
         each: links(3),
         by: 'server',
@@ -205,7 +210,7 @@ export const stores: Model = defineModel({
           },
           then: (s, i) => {
             const epoch = Math.max(...s.server.map((server) => server.epoch)) + 1
-            // Who has voted takes nothing more from the old leader.
+            // Voters stop following the old leader.
             for (const j of bug('voters-follow-both') ? [i] : reached(s, i)) follow(s, j, i, epoch)
           },
         }),
@@ -264,7 +269,7 @@ export const stores: Model = defineModel({
       noLostUpdate: on.always('of two acknowledged updates, one has seen the other, or both are kept', (s) => {
         const [one, other] = [s.client[0], s.client[1 as Id]]
         if (!one.isDone || !other.isDone || one.parts + other.parts < 2 || one.read === 2 || other.read === 1) return true
-        // Versions that have not seen each other stay side by side.
+        // MVCC retains concurrent versions as siblings.
         const isKept = [1, 2].every((client) => s.server.some(({ held }) => held.some((change) => change.client === client)))
         return (c.control === 'mvcc' && isKept) || `the updates of both clients have changed ${one.read}`
       }),
@@ -279,12 +284,12 @@ function inOrder(changes: readonly StoreChange[]): readonly StoreChange[] {
   return sortBy(changes, ['epoch', 'clock', 'client'])
 }
 
-/** Who has made the latest change of a record. */
+/** Returns the writer of the latest change to a record, or null. */
 function newest(changes: readonly StoreChange[], key: 'x' | 'y'): number | null {
   return changes.findLast(({ keys }) => keys.includes(key))?.client ?? null
 }
 
-/** How much a server has, as elections compare it: the epoch of its last change counts before their number. */
+/** Ranks a server for elections: by the epoch of its last change, then by the number of changes. */
 function progress({ held }: StoreServer): number {
   return 100 * (held.at(-1)?.epoch ?? -1) + held.length
 }

@@ -1,9 +1,12 @@
-/** Which promises stores keep. Each row is a system by its settings; what follows from these is found by search. */
+/** The guarantees of real stores. Each row gives a system's settings, and the checker derives the verdicts. */
 import type { Column, Table, Variant } from '../../checker/index.ts'
 import { rowsOf, type TableRow } from '../parts/tables.ts'
 import { settings } from './settings.ts'
 
-/** @param words where the property holds, where it is violated, and where that depends on the variant */
+/**
+ * Creates a column.
+ * @param words the space-separated labels for "holds", "violated" and "depends on the variant"
+ */
 function column(property: string, words: string, ...variants: NonNullable<Variant['constants']>[]): Column {
   const [holds = '', violated = '', differs = ''] = words.split(' ')
   return { property, words: { holds, violated, differs }, variants: variants.map((constants) => ({ constants })) }
@@ -26,7 +29,7 @@ const columns: Readonly<Record<string, Column>> = {
   A: { ...column('available', 'A -', { clients: 'w', fault: 'cut' }), scope: standInsReached },
 }
 
-/** What words mean that do not say it themselves; and the columns whose property says less than they do. */
+/** Explanations of the labels that are not self-explanatory, and of the columns whose property is narrower than their heading. */
 export const meanings: Readonly<Record<string, string>> = {
   last: 'only what was acknowledged last is lost',
   regular:
@@ -38,7 +41,10 @@ export const meanings: Readonly<Record<string, string>> = {
   A: `available: every server takes writes and answers reads, though one is cut off (${standInsReached})`,
 }
 
-/** @param systems by name, the settings of each in their usual order, and the words that are expected */
+/**
+ * Creates a table of systems.
+ * @param systems for each system, its space-separated settings in the order of `settings`, and the expected labels
+ */
 function table(about: string, source: string, systems: Readonly<Record<string, readonly [settings: string, words: string]>>): Table {
   const rows = Object.entries(systems).map(([name, [given, words]]): [string, TableRow] => {
     const values = given.split(' ').map((value) => value === 'stand-ins' || value)

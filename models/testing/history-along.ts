@@ -1,9 +1,9 @@
-/** What clients saw along a path of a model, as a history that the oracles judge: the events that a monitor of the model was told. */
+/** Converts a path of a model into a client history for the oracles. */
 import type { Json, Program, TraceStep, Transition } from '../../checker/index.ts'
 import { simulation } from '../../checker/index.ts'
 import type { HistoryEvent, Value } from '../../properties/index.ts'
 
-/** A process that goes on after `info` is another one from then on, as in Jepsen's histories. */
+/** Replays `steps` and returns the events sent to the monitor in `slot`. As in Jepsen, a process gets a new ID after an `info` event. */
 export function historyAlong(program: Program, steps: readonly Pick<TraceStep, 'action' | 'args'>[], slot: string): HistoryEvent[] {
   const run = simulation(program)
   let [state = []] = run.initialStates()

@@ -1,38 +1,42 @@
 /**
- * Looks for constants smaller than those that a known bug brings, at which it violates the same property. One constant is changed at a
- * time: a number to each lower value, a flag to its other value, and a choice of what clients do to each other one. (The other choices
- * say which protocol is checked, what is asked of it, or, as the workloads of transactions, which anomaly can show: none is smaller than
- * another.) What makes them smaller is the corrected model,
- * which has to hold there: with a number lowered it has no more states than before, for some numbers stand for "without a bound" at 0;
- * with a flag or a choice changed, which have no order of their own, it has fewer. A number that the bug leaves at its default, and
- * that makes no difference to the corrected model, is none of the bug's constants.
+ * Checks that the constants of a known bug are minimal, by searching for smaller ones at which it still violates its property.
+ *
+ * One constant changes at a time: a number to each lower value, a flag to its opposite, and a client workload to each alternative. Other
+ * choices select the protocol, the property or the anomaly, and have no size order.
+ *
+ * "Smaller" is measured on the model without the bug, which must still hold. Lowering a number must not add states, because 0 means
+ * "unbounded" for some constants. Changing a flag or a workload must remove states. A number that the bug leaves at its default and that
+ * has no effect is ignored.
  */
 import isEqual from 'lodash/isEqual.js'
 import { type CheckOptions, type CheckResult, check, isUserError, type Model, program } from '../../checker/index.ts'
 
 type Constants = Readonly<Record<string, number | boolean | string>>
 
-/** One constant with another value. */
+/** A new value for one constant. */
 export interface Change {
   readonly constant: string
   readonly value: number | boolean | string
 }
 
 export interface Smaller {
-  /** States of the corrected model at the constants that the bug brings. */
+  /** Number of states of the correct model at the bug's constants. */
   readonly distinct: number
-  /** The changes that make these smaller. */
+  /** The changes that make the instance smaller. */
   readonly tried: readonly Change[]
-  /** Those at which the bug still violates its property. */
+  /** The tried changes at which the bug still violates its property. */
   readonly found: readonly Change[]
-  /** Those at which a limit was reached before it did. */
+  /** The tried changes at which the search was inconclusive. */
   readonly undecided: readonly Change[]
 }
 
-/** The choices of what clients do. */
+/** Names of the constants that select a client workload. */
 const workloads: ReadonlySet<string> = new Set(['clients'])
 
-/** @param limits of each search for the bug */
+/**
+ * Tries every smaller variant of a bug's constants. Throws if the model does not hold at those constants without the bug.
+ * @param limits applied to each search for the bug
+ */
 export function smallerConstants(model: Model, bug: string, limits: Pick<CheckOptions, 'maxStates' | 'timeMs'> = {}): Smaller {
   const { constants } = program(model, { bugs: [bug] })
   const { violates = '', constants: named = {} } = model.bugs[bug] ?? { about: '' }
@@ -56,7 +60,7 @@ export function smallerConstants(model: Model, bug: string, limits: Pick<CheckOp
   return { distinct: now.distinct, tried, found, undecided }
 }
 
-/** States of the corrected model at the constants that a bug brings, as the catalogue tells them. */
+/** Returns the declared number of states of the correct model at a bug's constants. Throws if no instance declares it. */
 export function correctedStates(model: Model, bug: string): number {
   const { constants } = program(model, { bugs: [bug] })
   const instance = model.instances.find(
@@ -88,7 +92,7 @@ function isSmaller({ value }: Change, there: CheckResult, now: CheckResult, isNa
   return there.distinct <= now.distinct && (isNamed || !makesNoDifference)
 }
 
-/** `null` where the model refuses the constants. */
+/** Checks the model, or returns `null` if it rejects the constants. */
 function checkIfAccepted(model: Model, options: CheckOptions): CheckResult | null {
   try {
     return check(model, options)

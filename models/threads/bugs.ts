@@ -1,4 +1,4 @@
-/** How programs of threads are got wrong. */
+/** Classic concurrency bugs. */
 import type { Bug } from '../../checker/index.ts'
 import { violating } from '../parts/bugs.ts'
 

@@ -1,43 +1,43 @@
-/** Small programs on shared memory: a list of steps for each thread, each taken at once, and a promise. */
+/** Types and helpers for small shared-memory programs: a list of atomic steps per thread, and the properties to check. */
 import type { FamilyView } from '../../checker/index.ts'
 
 export type ThreadVariables = Readonly<Record<string, number>>
 
 export interface ThreadEffect<M = ThreadVariables, O = ThreadVariables> {
-  /** What it stores, in one instruction. */
+  /** Shared variables to store, atomically. */
   readonly set?: Partial<M>
-  /** Whether others may see later what it stores: it waits in the store buffer of the thread. */
+  /** Whether the stores go to the thread's store buffer, under TSO and PSO. */
   readonly isBuffered?: boolean
-  /** Whether it waits until the store buffer is empty. */
+  /** Whether the step waits until the thread's store buffer is empty. */
   readonly isFenced?: boolean
-  /** What the thread remembers. */
+  /** Thread-local variables to set. */
   readonly keep?: Partial<O>
-  /** The condition for which it goes to sleep. Nobody remembers a signal for which nobody slept. */
+  /** The condition variable to wait on. A signal without a waiter is lost. */
   readonly sleep?: string | undefined
   readonly signal?: string | undefined
-  /** The step that comes next; by default, the one after it. */
+  /** Index of the next step. Defaults to the following one. */
   readonly next?: number | undefined
 }
 
-/** What a thread does next, by what it sees of the memory and by its own variables; false while it has to wait. */
+/** Computes a step's effect from the thread's view of memory and its local variables. Returns false while the thread is blocked. */
 export type ThreadStep<M = ThreadVariables, O = ThreadVariables> = (m: M, own: O) => ThreadEffect<M, O> | false
 
 export interface ThreadProgram<M = ThreadVariables, O = ThreadVariables> {
   readonly memory: (threads: number) => M
-  /** The variables of each thread. */
+  /** Initial thread-local variables. */
   readonly own?: O
   readonly steps: (self: number, threads: number, bug: (name: string) => boolean) => readonly ThreadStep<M, O>[]
   readonly safe?: readonly [
     sentence: string,
     test: (m: M, threads: FamilyView<{ readonly at: number; readonly own: O }>) => boolean | string,
   ]
-  /** Thread 0 comes from one step to another one. */
+  /** A liveness property: whenever thread 0 is at step `from`, it eventually reaches step `to`. */
   readonly served?: readonly [sentence: string, from: number, to: number]
-  /** How many threads come to their ends; by default, all, unless they go round for ever. */
+  /** Number of threads that must finish for a state to be terminal. Defaults to all. */
   readonly ending?: number
 }
 
-/** Checks the names of variables. */
+/** Type-checks a program's variable names, then erases its type parameters. */
 export function threadProgram<M extends ThreadVariables, O extends ThreadVariables>(program: ThreadProgram<M, O>): ThreadProgram {
   return program as unknown as ThreadProgram
 }
@@ -48,7 +48,7 @@ export function lock(name: string, next?: number): ThreadStep {
   return (m) => m[name] === 0 && { set: { [name]: 1 }, isFenced: true, next }
 }
 
-/** What was stored before can be seen before. */
+/** Returns a step that releases a lock. It is fenced, so earlier stores become visible first. */
 export function unlock(name: string, next?: number): ThreadStep {
   return () => ({ set: { [name]: 0 }, isFenced: true, next })
 }

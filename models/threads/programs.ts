@@ -2,16 +2,16 @@
 import { ids } from '../../checker/index.ts'
 import { lock, pass, type ThreadProgram, threadProgram, unlock } from './program.ts'
 
-/** Rounds of the barrier are counted up to this, and then anew. */
+/** The barrier counts rounds modulo this number. */
 const rounds = 4
 
 export const programs: Readonly<Record<string, ThreadProgram>> = {
-  /** Producers (even threads) and consumers around a buffer of one place: a monitor with signal and continue. */
+  /** Producers (even threads) and consumers share a one-slot buffer, in a monitor with signal-and-continue semantics. */
   'bounded-buffer': threadProgram({
     memory: () => ({ mutex: 0, taken: 0 }),
     steps: (self, _, bug) => {
       const [blocked, freed] = self % 2 === 0 ? [1, 0] : [0, 1]
-      /** For how many taken places somebody sleeps. */
+      /** Returns the condition variable on which threads wait while the buffer holds `taken` items. */
       const condition = (taken: number): string => (bug('one-condition') ? 'changed' : `not ${taken}`)
       return [
         lock('mutex'),
@@ -42,7 +42,7 @@ export const programs: Readonly<Record<string, ThreadProgram>> = {
     served: ['a writer that waits gets to write', 1, 2],
   }),
 
-  /** An object that is made when it is first needed. Threads look whether it is there before they take the lock (double-checked locking). */
+  /** Lazy initialization with double-checked locking. */
   'lazy-object': threadProgram({
     memory: () => ({ mutex: 0, isReady: 0, value: 0 }),
     own: { value: 0 },
@@ -67,7 +67,7 @@ export const programs: Readonly<Record<string, ThreadProgram>> = {
     },
   }),
 
-  /** It is used again and again. */
+  /** A reusable barrier. */
   barrier: threadProgram({
     memory: () => ({ arrived: 0, round: 0 }),
     own: { round: 0, rounds: 0 },
@@ -85,7 +85,7 @@ export const programs: Readonly<Record<string, ThreadProgram>> = {
     ],
   }),
 
-  /** Withdraws from an account that has enough. */
+  /** Withdraws from an account if the balance suffices. */
   'check-then-act': threadProgram({
     memory: () => ({ mutex: 0, balance: 1 }),
     own: { balance: 0 },
@@ -124,7 +124,7 @@ export const programs: Readonly<Record<string, ThreadProgram>> = {
         : [lock('mutex'), ({ count }) => ({ set: { count: count - 1 }, signal: count === 1 ? 'zero' : undefined }), unlock('mutex')],
   }),
 
-  /** The leader waits for an event, hands the lead over, and only then works on the event. */
+  /** The leader takes an event, promotes a follower, and only then handles the event. */
   'leader-followers': threadProgram({
     memory: () => ({ leader: 0, events: 2, handled: 0 }),
     steps: (_, __, bug) => {
@@ -139,7 +139,7 @@ export const programs: Readonly<Record<string, ThreadProgram>> = {
     ending: 2,
   }),
 
-  /** A lock by test and set, and a counter that it protects. */
+  /** A test-and-set lock that protects a counter. */
   'spin-lock': threadProgram({
     memory: () => ({ isHeld: 0, counter: 0 }),
     own: { counter: 0 },
@@ -153,7 +153,7 @@ export const programs: Readonly<Record<string, ThreadProgram>> = {
     safe: ['no increment is lost', ({ counter }, threads) => threads.some(({ at }) => at < 5) || counter === threads.length],
   }),
 
-  /** Threads that raise a flag, and enter if no other one has (the core of Dekker's and Peterson's algorithms). */
+  /** Each thread raises its flag and enters if no other flag is up: the core of Dekker's and Peterson's algorithms. */
   flags: threadProgram({
     memory: (threads) => Object.fromEntries(ids(threads).map((i) => [`flag${i}`, 0])),
     steps: (self, _, bug) => [

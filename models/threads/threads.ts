@@ -1,6 +1,6 @@
 /**
- * Threads that run small programs on shared memory. Stores may wait in a buffer: in one queue for each thread (TSO, as on x86), or in one for each thread and
- * variable (PSO). Compilers reorder, too; that is not modelled.
+ * Threads that run small programs on shared memory. Stores may be buffered in one FIFO queue per thread (TSO, as on x86) or per thread and
+ * variable (PSO). Compiler reordering is not modelled.
  */
 import { cell, cells, defineModel, type Id, ids, type Model } from '../../checker/index.ts'
 import { instancesOf } from '../parts/bugs.ts'
@@ -10,7 +10,7 @@ import { programs } from './programs.ts'
 
 interface Thread {
   readonly at: number
-  /** The condition for which it sleeps. */
+  /** The condition variable on which the thread waits. */
   readonly sleepsFor: string | null
   readonly own: ThreadVariables
 }
@@ -42,14 +42,14 @@ export const threads: Model = defineModel({
   state: (c) => ({
     memory: cell(programOf(c).memory(c.threads)),
     thread: cells<Thread>(c.threads, { at: 0, sleepsFor: null, own: programOf(c).own ?? {} }),
-    /** What each thread has stored and others do not see yet. */
+    /** Each thread's store buffer. */
     stores: cells<Stores>(c.threads, []),
-    /** Of each signal that has not arrived, the threads that slept when it was given: it wakes one of these. */
+    /** For each pending signal, the threads that were waiting when it was sent. It wakes one of them. */
     signals: cell<readonly (readonly Id[])[]>([]),
   }),
   actions: (on, c, bug) => {
     const steps = ids(c.threads).map((i) => programOf(c).steps(i, c.threads, bug))
-    /** What thread i can do now. It sees its own stores first. */
+    /** Returns the effect of thread i's next step, or null if it is blocked. The thread sees its own buffered stores. */
     const effectOf = (i: Id, { at, sleepsFor, own }: Thread, memory: ThreadVariables, stores: Stores): ThreadEffect | null => {
       const effect = sleepsFor === null && steps[i]?.[at]?.({ ...memory, ...Object.fromEntries(stores) }, own)
       return effect && !(effect.isFenced && stores.length > 0) ? effect : null
@@ -66,7 +66,7 @@ export const threads: Model = defineModel({
           if (isBuffered && c.memory !== 'sc') s.stores[i] = [...s.stores[i], ...Object.entries(set as ThreadVariables)]
           else s.memory = { ...s.memory, ...(set as ThreadVariables) }
           const sleepers = ids(c.threads).filter((j) => s.thread[j].sleepsFor === effect.signal)
-          // Each signal wakes another one.
+          // Each signal wakes a different thread, so signals beyond the number of waiters are lost.
           const pending = s.signals.filter((others) => others.some((j) => sleepers.includes(j)))
           if (pending.length < sleepers.length) s.signals = [...s.signals, sleepers]
           s.thread[i] = { at: next, sleepsFor: sleep, own: { ...own, ...(effect.keep as ThreadVariables) } }
@@ -82,7 +82,7 @@ export const threads: Model = defineModel({
           s.thread[i] = { ...s.thread[i], sleepsFor: null }
         },
       }),
-      /** The oldest store of a thread is seen, or of one of its variables. */
+      /** Flushes one buffered store: the thread's oldest (TSO), or the oldest for some variable (PSO). */
       drain: on.action({
         each: ids(c.threads),
         fair: 'weak',

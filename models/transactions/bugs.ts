@@ -1,4 +1,4 @@
-/** Published mistakes. Each is a switch in the model, and the checker must find that it breaks the named property. */
+/** Known bugs from the literature. Each is a switch in the model, and the checker must find a violation of the named property. */
 import type { Bug } from '../../checker/index.ts'
 
 type BugName =
@@ -14,7 +14,7 @@ type BugName =
   | 'late-write-admitted'
   | 'validates-last-commit-only'
 
-/** Tells whether a bug is switched on. */
+/** Returns whether a bug is switched on. */
 export type TransactionBugs = (name: BugName) => boolean
 
 export const bugs: Readonly<Record<BugName, Bug>> = {

@@ -1,6 +1,6 @@
 /**
- * Who has to come before whom, if the transactions are to be as if they had run one after the other: the serialization graph of
- * versions. It is acyclic iff there is such an order.
+ * The multiversion serialization graph. An edge (a, b) means that a must precede b in any equivalent serial order, so such an order exists
+ * iff the graph is acyclic.
  *
  * Source: Adya, Weak consistency, PhD thesis, MIT 1999, chapter 3; Bernstein, Hadzilacos & Goodman 1987, chapters 2 and 5.
  */
@@ -9,7 +9,7 @@ import { type Database, has, type Key, newerThan, newest, rows, transaction } fr
 import { reachable } from './reachable.ts'
 import { isWrite, type Statement } from './workloads.ts'
 
-/** A step that is asked for. */
+/** A step that a transaction has requested but not executed. */
 export interface StepRequest {
   readonly t: Id
   readonly step: Statement
@@ -17,13 +17,13 @@ export interface StepRequest {
 
 type Edge = readonly [before: Id, after: Id]
 
-/** Whether all that was done and asked for, by those who were not aborted, is serializable as far as one transaction goes. */
+/** Returns whether `t` is on no cycle in the graph of the executed and requested steps of all running and committed transactions. */
 export function isSerializableFor(db: Database, requests: readonly StepRequest[], t: Id): boolean {
   const all = ids(db.transactions.length).filter((other) => has(db, other, 'running') || has(db, other, 'committed'))
   return !isInCycle(edges(db, all, requests), t)
 }
 
-/** Whether some of those who have committed are serializable. */
+/** Returns whether the given committed transactions are serializable. */
 export function areSerializable(db: Database, some: readonly Id[]): boolean {
   const all = edges(db, some, [])
   return !some.some((t) => isInCycle(all, t))
@@ -41,7 +41,7 @@ function edges(db: Database, among: readonly Id[], requests: readonly StepReques
   const reads = among.flatMap((t): Edge[] =>
     transaction(db, t).reads.flatMap(({ key, version, isDraft }): Edge[] => [
       ...(version === null ? [] : [[version, t] as const]),
-      // Its writer has written over a draft.
+      // An intermediate version is overwritten by its own writer, which adds an anti-dependency.
       ...(version === null || !isDraft ? [] : [[t, version] as const]),
       ...[...newerThan(db, key, version), ...later(key)].map((writer): Edge => [t, writer]),
     ]),

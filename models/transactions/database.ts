@@ -1,29 +1,29 @@
 /**
- * The database that all controls share: versions of keys, locks, and what each transaction has done so far. Controls differ in what
- * they use of it. All functions are pure: they return the database afterwards.
+ * The database state shared by all controls: versions, locks and the progress of each transaction. Each control uses only the parts that it
+ * needs. All functions are pure and return the updated database.
  *
- * A version of a key is known by the transaction that wrote it. Of one that writes a key twice, the first version is a draft, which only
- * those who read it note.
+ * A version is identified by its writer. If a transaction writes a key twice, the first value is an intermediate version (a draft), which
+ * is recorded only in the reads that saw it.
  */
 import type { Id } from '../../checker/index.ts'
 
-/** Items are always there. Rows satisfy the predicate P, and are not there before somebody writes them. */
+/** The items x and y always exist. The rows p and q satisfy the predicate P and are absent until written. */
 export type Key = 'x' | 'y' | 'p' | 'q'
 export const rows: readonly Key[] = ['p', 'q']
 
-/** The writer of a version; `null` is what was there at first: the first value of an item, and no row at all. */
+/** The writer of a version. `null` is the initial version: an item's first value, or an absent row. */
 export type Version = Id | null
 
 export interface Database {
-  /** The versions of each key, oldest first, but for the one that was there at first. */
+  /** The versions of each key, oldest first, excluding the initial one. */
   readonly versions: VersionsByKey
   readonly locks: readonly Lock[]
-  /** Who has committed, in that order; kept by controls that need it. */
+  /** The commit order. Only controls that need it record it. */
   readonly commits: readonly Id[]
   readonly transactions: Transactions
 }
 
-/** By number; a list, or the cells of the model. */
+/** Transactions by ID: an array, or the model's cells. */
 export type Transactions = { readonly [t: number]: RunningTransaction } & Pick<
   readonly RunningTransaction[],
   'length' | 'map' | 'every' | 'some'
@@ -40,31 +40,31 @@ export interface Lock {
 
 export interface RunningTransaction {
   readonly status: 'ready' | 'running' | 'committed' | 'aborted'
-  /** Steps of its program that it has done. */
+  /** Number of program steps completed. */
   readonly done: number
-  /** What it has seen, in that order. */
+  /** The transaction's reads, in order. */
   readonly reads: readonly TransactionRead[]
-  /** What it has written: to the database, or to a private copy until it commits. */
+  /** The keys written, whether to the database or to private copies. */
   readonly writes: readonly Key[]
-  /** When it began, among the others; 0 where the control does not ask. */
+  /** Rank in the order of begins, 1 for the oldest. 0 if the control does not use ages. */
   readonly age: number
-  /** How many had committed when its snapshot was taken; `null` before that, and where there are no snapshots. */
+  /** Number of commits when the snapshot was taken, or `null` if there is no snapshot. */
   readonly snapshot: number | null
-  /** Whether it was aborted although all that had been done and asked for was serializable. */
+  /** Whether the transaction was aborted unnecessarily: it was on no cycle of the executed and requested steps. */
   readonly isWasted: boolean
 }
 
 export interface TransactionRead {
-  /** The step of its program; a read of a predicate reads all rows. */
+  /** Index of the program step. A predicate read records one read per row with the same index. */
   readonly step: number
   readonly way: 'item' | 'cursor' | 'predicate'
   readonly key: Key
   readonly version: Version
-  /** There where it is of somebody who was yet to write the key again. */
+  /** Set if the version is intermediate: its writer was still going to overwrite it. */
   readonly isDraft?: true
 }
 
-/** A transaction that has not begun, and what there is at first. */
+/** The initial state of a transaction. */
 export const ready: RunningTransaction = { status: 'ready', done: 0, reads: [], writes: [], age: 0, snapshot: null, isWasted: false }
 export const unwritten: VersionsByKey = { x: [], y: [], p: [], q: [] }
 
@@ -80,7 +80,7 @@ export function has(db: Database, t: Id, status: RunningTransaction['status']): 
   return transaction(db, t).status === status
 }
 
-/** Younger than all others. Ages are numbered without gaps, so that they do not grow when transactions begin again. */
+/** Makes `t` the youngest transaction. Ages are renumbered without gaps, so restarts do not make them grow. */
 export function aged(db: Database, t: Id): Database {
   const others = db.transactions.map(({ age }, id) => (id === t ? 0 : age)).filter((age) => age > 0)
   const ages = others.sort((a, b) => a - b)
@@ -95,32 +95,32 @@ export function isOlder(db: Database, one: Id, other: Id): boolean {
   return transaction(db, one).age < transaction(db, other).age
 }
 
-/** The newest version, be its writer still running or not. */
+/** Returns the newest version of a key, committed or not. */
 export function newest(db: Database, key: Key): Version {
   return db.versions[key].at(-1) ?? null
 }
 
-/** The newest version of a transaction that has committed. */
+/** Returns the newest committed version of a key. */
 export function newestCommitted(db: Database, key: Key): Version {
   return db.versions[key].findLast((writer) => has(db, writer, 'committed')) ?? null
 }
 
-/** The versions of a key that are newer than a given one. */
+/** Returns the versions of a key that are newer than `version`. */
 export function newerThan(db: Database, key: Key, version: Version): readonly Id[] {
   return version === null ? db.versions[key] : db.versions[key].slice(db.versions[key].indexOf(version) + 1)
 }
 
-/** Another transaction whose version of the key is the newest, and that is still running. */
+/** Returns the running transactions other than `t` that have installed a version of the key. */
 export function uncommittedWriters(db: Database, t: Id, key: Key): readonly Id[] {
   return db.versions[key].filter((writer) => writer !== t && has(db, writer, 'running'))
 }
 
-/** Writes a version over all others, also over one of the same transaction. */
+/** Installs the version of `t` as the newest, replacing its earlier version of the key, if any. */
 export function installed(db: Database, t: Id, key: Key): Database {
   return { ...db, versions: { ...db.versions, [key]: [...db.versions[key].filter((writer) => writer !== t), t] } }
 }
 
-/** A write lock takes the place of the read lock of the same transaction on the same key. */
+/** Adds a lock without checking for conflicts. A write lock replaces the transaction's read lock on the same key. */
 export function locked(db: Database, lock: Lock): Database {
   const isMine = ({ by, on }: Lock): boolean => by === lock.by && on === lock.on
   if (db.locks.some((held) => isMine(held) && (held.mode === lock.mode || held.mode === 'write'))) return db
@@ -129,12 +129,12 @@ export function locked(db: Database, lock: Lock): Database {
   return { ...db, locks: locks.sort((a, b) => (text(a) < text(b) ? -1 : 1)) }
 }
 
-/** Without the locks that a condition picks. */
+/** Removes the locks that satisfy `isReleased`. */
 export function unlocked(db: Database, isReleased: (lock: Lock) => boolean): Database {
   return { ...db, locks: db.locks.filter((lock) => !isReleased(lock)) }
 }
 
-/** Who else holds a lock that conflicts with this one: on the same key, or on a predicate and a row; and one of both is to write. */
+/** Returns the other transactions with a conflicting lock: on the same key, or on the predicate and a row, where either is a write lock. */
 export function holders(db: Database, { by, on, mode }: Lock): readonly Id[] {
   const conflicting = db.locks.filter((held) => held.by !== by && overlap(held.on, on) && (held.mode === 'write' || mode === 'write'))
   return [...new Set(conflicting.map((held) => held.by))]
@@ -148,7 +148,7 @@ export function committed(db: Database, t: Id): Database {
   )
 }
 
-/** Its versions and locks are gone, and nobody asks what it has read. */
+/** Aborts `t`, discarding its versions, locks, reads and writes. */
 export function aborted(db: Database, t: Id): Database {
   const kept = (key: Key): readonly Id[] => db.versions[key].filter((writer) => writer !== t)
   const versions = { x: kept('x'), y: kept('y'), p: kept('p'), q: kept('q') }

@@ -3,7 +3,7 @@ import type { Instance } from '../../checker/index.ts'
 
 // biome-ignore format: one instance a line
 export const instances: readonly Instance[] = [
-  // Each control keeps its promise when three transactions meet, two of which write.
+  // Each control provides its isolation level with three transactions, two of which write.
   { constants: { control: 'read-uncommitted', workload: 'read-only-anomaly' }, expect: 'holds', distinct: 260, generated: 551, depth: 13 },
   { constants: { control: 'read-committed-locking', workload: 'read-only-anomaly' }, expect: 'holds', distinct: 465, generated: 707, depth: 13 },
   { constants: { control: 'cursor-stability', workload: 'read-only-anomaly' }, expect: 'holds', distinct: 465, generated: 707, depth: 13 },
@@ -16,7 +16,7 @@ export const instances: readonly Instance[] = [
   { constants: { control: 'timestamp-ordering', workload: 'read-only-anomaly' }, expect: 'holds', distinct: 988, generated: 1_581, depth: 13 },
   { constants: { control: 'optimistic-validation', workload: 'read-only-anomaly' }, expect: 'holds', distinct: 501, generated: 760, depth: 13 },
 
-  // Two who wait for each other.
+  // Two transactions that wait for each other.
   { constants: { control: 'two-phase-locking', workload: 'crossing-updates', deadlocks: 'detection' }, expect: 'holds', distinct: 37, generated: 43, depth: 9 },
   { constants: { control: 'two-phase-locking', workload: 'crossing-updates', deadlocks: 'wait-die' }, expect: 'holds', distinct: 55, generated: 61, depth: 9 },
   { constants: { control: 'two-phase-locking', workload: 'crossing-updates', deadlocks: 'wound-wait' }, expect: 'holds', distinct: 55, generated: 61, depth: 9 },
@@ -25,7 +25,7 @@ export const instances: readonly Instance[] = [
 
   { constants: { control: 'two-phase-locking', workload: 'crossing-updates', deadlocks: 'timeout' }, expect: 'holds', distinct: 41, generated: 47, depth: 9 },
 
-  // Who is aborted begins again.
+  // Aborted transactions restart.
   { constants: { control: 'two-phase-locking', workload: 'crossing-updates', deadlocks: 'detection', judge: 'progress' }, expect: 'nobodyStarves', depth: 9 },
   { constants: { control: 'two-phase-locking', workload: 'crossing-updates', deadlocks: 'wait-die', judge: 'progress' }, expect: 'holds', distinct: 57, generated: 75, depth: 11 },
   { constants: { control: 'two-phase-locking', workload: 'crossing-updates', deadlocks: 'wound-wait', judge: 'progress' }, expect: 'holds', distinct: 61, generated: 79, depth: 12 },
@@ -33,12 +33,12 @@ export const instances: readonly Instance[] = [
   { constants: { control: 'timestamp-ordering', workload: 'crossing-updates', judge: 'progress' }, expect: 'nobodyStarves', depth: 10 },
   { constants: { control: 'optimistic-validation', workload: 'crossing-updates', judge: 'progress' }, expect: 'holds', distinct: 48, generated: 61, depth: 13 },
 
-  // A snapshot that is taken late is still one snapshot.
+  // A snapshot taken at the first step still gives snapshot isolation.
   { constants: { control: 'snapshot-first-committer-wins', workload: 'read-only-anomaly', snapshot: 'at-first-step' }, expect: 'holds', distinct: 690, generated: 937, depth: 13 },
   { constants: { control: 'snapshot-first-updater-wins', workload: 'read-only-anomaly', snapshot: 'at-first-step' }, expect: 'holds', distinct: 690, generated: 937, depth: 13 },
   { constants: { control: 'serializable-snapshot', workload: 'read-only-anomaly', snapshot: 'at-first-step' }, expect: 'holds', distinct: 685, generated: 936, depth: 13 },
 
-  // What weaker controls let through, and stronger ones do not.
+  // Anomalies that the weaker controls allow.
   { constants: { control: 'snapshot-first-committer-wins', workload: 'write-skew', judge: 'serializable' }, expect: 'isolated', depth: 9 },
   { constants: { control: 'snapshot-first-committer-wins', workload: 'read-only-anomaly', judge: 'serializable' }, expect: 'isolated', depth: 13 },
   { constants: { control: 'read-committed-locking', workload: 'lost-update', judge: 'snapshot-isolation' }, expect: 'isolated', depth: 9 },
@@ -47,7 +47,7 @@ export const instances: readonly Instance[] = [
   { constants: { control: 'read-uncommitted', workload: 'circular-flow', judge: 'read-committed' }, expect: 'isolated', depth: 9 },
   { constants: { control: 'none', workload: 'dirty-write', judge: 'phenomena' }, expect: 'P0', depth: 5 },
 
-  // Two writers, and two readers who may disagree about them.
+  // Long fork: two writers, and two readers that may see their writes in opposite orders.
   { constants: { control: 'read-committed-locking', workload: 'long-fork' }, expect: 'holds', distinct: 6_406, generated: 10_409, depth: 15, isSlow: true },
   { constants: { control: 'two-phase-locking', workload: 'long-fork' }, expect: 'holds', distinct: 3_938, generated: 5_621, depth: 15, isSlow: true },
   { constants: { control: 'mvcc-read-committed', workload: 'long-fork' }, expect: 'holds', distinct: 6_406, generated: 10_907, depth: 15, isSlow: true },
@@ -57,7 +57,7 @@ export const instances: readonly Instance[] = [
   { constants: { control: 'timestamp-ordering', workload: 'long-fork' }, expect: 'holds', distinct: 21_289, generated: 37_941, depth: 15, isSlow: true },
   { constants: { control: 'optimistic-validation', workload: 'long-fork' }, expect: 'holds', distinct: 7_760, generated: 12_193, depth: 15, isSlow: true },
 
-  // The constants of the known bugs, without them.
+  // The constants of the known bugs with the bugs switched off.
   { constants: { control: 'two-phase-locking', workload: 'aborted-read' }, expect: 'holds', distinct: 21, generated: 25, depth: 7 },
   { constants: { control: 'two-phase-locking', workload: 'lost-update' }, expect: 'holds', distinct: 37, generated: 43, depth: 9 },
   { constants: { control: 'two-phase-locking', workload: 'crossing-updates' }, expect: 'holds', distinct: 37, generated: 43, depth: 9 },

@@ -1,12 +1,11 @@
 /**
- * The phenomena of the paper. Each is looked for in what has been done so far: it answers `true` where there is none, and otherwise who
- * did what.
+ * Detectors for the phenomena of the paper. Each returns `true` if the phenomenon has not occurred, and otherwise a description of it.
  *
- * The paper's patterns are about databases with one version of everything, where a read sees the newest one. Here a phenomenon is what a
- * pattern means of versions: a dirty write is over a version that is not committed, a dirty read is of one. Where a pattern would be met
- * by every snapshot, without anybody being the wiser, it is read as what its name says: a fuzzy read (P2) is one that sees another
- * version than before (A2), and a phantom (P3) is a read of rows that sees others than before (A3), or two transactions that
- * both add a row because they have not seen that of the other. With this reading, snapshots have the paper's cells of Table 4.
+ * The paper's patterns assume a single-version database, so they are restated for versions: a dirty write overwrites an uncommitted
+ * version, and a dirty read returns one. Every snapshot would match the broad forms of P2 and P3 without any visible effect, so the strict
+ * forms are used. A fuzzy read returns a different version than before (A2). A phantom is a predicate read that returns different rows than
+ * before (A3), or two transactions that each insert a row without seeing the other's. With these definitions, snapshot isolation matches
+ * Table 4.
  *
  * Source: Berenson et al. 1995, section 3 (P0 to P3, A1 to A3) and section 4 (P4, P4C, A5A, A5B); Bailis et al., Highly available
  * transactions, VLDB 2013 (OTV).
@@ -75,10 +74,10 @@ export const readSkew: Phenomenon = (db) =>
 /** A5B: r1[x] ... r2[y] ... w1[y] ... w2[x] ... (c1 and c2 occur). */
 export const writeSkew: Phenomenon = (db) => skew(db, 'item')
 
-/** Two who have read the writes of two others in opposite orders. */
+/** Long fork: two transactions see the writes of two others in opposite orders. */
 export const longFork: Phenomenon = (db) => {
   const done = ids(db.transactions.length).filter((t) => has(db, t, 'committed'))
-  /** Who has seen what `first` wrote, but not what `second` did. */
+  /** Returns whether `t` saw a write of `first` and missed one of `second`. */
   const order = (t: Id, first: Id, second: Id): boolean => {
     const { reads } = transaction(db, t)
     return (
@@ -94,7 +93,7 @@ export const longFork: Phenomenon = (db) => {
   return true
 }
 
-/** Those who write are serializable, but not together with those who only read. */
+/** The read-only anomaly: the update transactions are serializable, but not together with the read-only ones. */
 export const readOnlyAnomaly: Phenomenon = (db) => {
   const done = ids(db.transactions.length).filter((t) => has(db, t, 'committed'))
   const writers = done.filter((t) => transaction(db, t).writes.length > 0)
@@ -112,7 +111,7 @@ function updateLost(db: Database, ways: readonly TransactionRead['way'][]): Judg
   })
 }
 
-/** Two who have committed, each of which has read what the other one wrote as it was before, and they wrote different keys. */
+/** Detects two committed transactions that each read a key which the other overwrote, where the keys differ. */
 function skew(db: Database, what: 'item' | 'predicate'): Judgement {
   const done = ids(db.transactions.length).filter((t) => has(db, t, 'committed'))
   const overtaken = (t: Id, by: Id): readonly Key[] =>
@@ -128,7 +127,7 @@ function skew(db: Database, what: 'item' | 'predicate'): Judgement {
   return true
 }
 
-/** Asks of every read, and those before it. */
+/** Applies `check` to every read, together with the earlier reads of the same transaction. */
 function none(db: Database, check: (t: Id, read: TransactionRead, before: readonly TransactionRead[]) => Judgement): Judgement {
   return everyOf(ids(db.transactions.length), (t) => {
     const { reads } = transaction(db, t)

@@ -1,4 +1,4 @@
-/** The steps of transactions: what they ask of a control, what becomes of the database, and who waits for whom. */
+/** Executes the steps of transactions under a control, and derives the wait-for graph. */
 import { match } from 'ts-pattern'
 import { type Id, ids } from '../../checker/index.ts'
 import { isSerializableFor, type StepRequest } from './conflict-graph.ts'
@@ -12,19 +12,19 @@ export interface TransactionSystem {
   readonly programs: readonly TransactionProgram[]
 }
 
-/** Somebody who waits, and for whom. */
+/** A blocked transaction, its pending step and the transactions that it waits for. */
 export interface Waiting {
   readonly t: Id
   readonly step: Statement
   readonly for: readonly Id[]
 }
 
-/** What a transaction that is running does next; nothing, if it is not. */
+/** Returns the next step of a running transaction, or null if it is not running. */
 export function nextStep({ programs }: TransactionSystem, db: Database, t: Id): Statement | null {
   return has(db, t, 'running') ? (programs[t]?.[transaction(db, t).done] ?? null) : null
 }
 
-/** What the control says to a step. If it is granted, the database has it noted. */
+/** Submits a step to the control. If it is granted, the returned database records its reads, writes and progress. */
 export function ask(system: TransactionSystem, db: Database, t: Id, step: Statement): ControlAnswer {
   const { control } = system
   const key = step.key as Key
@@ -51,14 +51,14 @@ export function ask(system: TransactionSystem, db: Database, t: Id, step: Statem
   )
 }
 
-/** The database after a step for which the transaction does not wait. */
+/** Returns the database after a step that does not block: the step is either executed or aborts the transaction. */
 export function taken(system: TransactionSystem, db: Database, t: Id, step: Statement): Database {
   const answer = ask(system, db, t, step)
   const after = answer.is === 'granted' ? answer.db : aborted(db, t)
   return step.is === 'rollback' ? after : judged(system, db, after, [{ t, step }])
 }
 
-/** The database after those who were aborted in a step, and not of their own accord, are ready to begin again. */
+/** Resets the transactions that this step aborted involuntarily, so that they restart with their old age. */
 export function retried({ programs }: TransactionSystem, before: Database, after: Database): Database {
   const isToRetry = (t: Id): boolean => isChanged(before, after, t) && has(after, t, 'aborted') && programs[t]?.at(-1)?.is === 'commit'
   return ids(before.transactions.length)
@@ -66,7 +66,7 @@ export function retried({ programs }: TransactionSystem, before: Database, after
     .reduce((db, t) => changed(db, t, { status: 'ready', done: 0, age: transaction(before, t).age }), after)
 }
 
-/** Who waits, in a database. */
+/** Returns all blocked transactions. */
 export function waiting(system: TransactionSystem, db: Database): readonly Waiting[] {
   return ids(db.transactions.length).flatMap((t) => {
     const step = nextStep(system, db, t)
@@ -75,20 +75,20 @@ export function waiting(system: TransactionSystem, db: Database): readonly Waiti
   })
 }
 
-/** Those who wait for themselves, by way of others: a deadlock. */
+/** Returns the transactions on a cycle of the wait-for graph. */
 export function deadlocked(all: readonly Waiting[]): readonly Id[] {
   const waitsFor = (t: Id): readonly Id[] => all.find((one) => one.t === t)?.for ?? []
   return all.map(({ t }) => t).filter((t) => reachable(t, waitsFor).has(t))
 }
 
-/** The database after these have been aborted to end a deadlock. */
+/** Aborts the victims of a deadlock. */
 export function withoutVictims(system: TransactionSystem, db: Database, victims: readonly Id[]): Database {
   return judged(system, db, victims.reduce(aborted, db), [])
 }
 
 /**
- * The database after somebody has waited for too long, and is aborted; or, by bug timeout-aborts-statement-only, gives up the write for
- * which it waited alone. Its client goes on, as if it had been done.
+ * Aborts a transaction whose lock wait has timed out. With `isStatementOnly` (the bug `timeout-aborts-statement-only`), only the blocked
+ * write is dropped, and the client continues as if it had succeeded.
  */
 export function timedOut(system: TransactionSystem, db: Database, { t, step }: Waiting, isStatementOnly: boolean): Database {
   if (!isStatementOnly || step.is !== 'write') return withoutVictims(system, db, [t])
@@ -114,7 +114,7 @@ function hasWritten(db: Database, t: Id, key: Key): Database {
   return changed(db, t, { writes: [...new Set([...transaction(db, t).writes, key])].sort() })
 }
 
-/** Notes of those who were aborted whether that was of any use. */
+/** Sets `isWasted` on each transaction that was aborted between `before` and `after`. */
 function judged(system: TransactionSystem, before: Database, after: Database, asked: readonly StepRequest[]): Database {
   const isVictim = (t: Id): boolean => isChanged(before, after, t) && has(before, t, 'running') && has(after, t, 'aborted')
   const victims = ids(before.transactions.length).filter(isVictim)
@@ -123,7 +123,7 @@ function judged(system: TransactionSystem, before: Database, after: Database, as
   return victims.reduce((db, t) => changed(db, t, { isWasted: isSerializableFor(before, requests, t) }), after)
 }
 
-/** Whether something has become of a transaction; what has not changed need not be looked at. */
+/** Returns whether the state of `t` was replaced. Unchanged transactions retain their identity, so this compares references. */
 export function isChanged(before: Database, after: Database, t: Id): boolean {
   return after.transactions[t] !== before.transactions[t]
 }

@@ -1,4 +1,4 @@
-/** Verdicts side by side: Table 4 of the paper, the same of the controls that are not in it, and what each control costs. */
+/** Table 4 of the paper, its extension to the other controls, and the costs of each control. */
 import type { Column, Table, Variant } from '../../checker/index.ts'
 import { type ControlName, promises } from './controls/controls.ts'
 import { type WorkloadTextName, workloadNames, workloads } from './workloads.ts'
@@ -20,7 +20,7 @@ function control(name: string, deadlocks = 'detection'): Variant {
 /** With a predicate read, a phantom can cause the same anomaly, also under repeatable read. */
 const itemReads = 'with reads of items only, not of predicates'
 
-/** The columns of Table 4. Of two workloads, one does without a cursor and one with it, or one reads rows again and one adds one. */
+/** The columns of Table 4. A column with two workloads tries both with and without a cursor, or both forms of phantom. */
 const phenomena: Readonly<Record<string, Column>> = {
   'P0 dirty write': phenomenon('P0', 'dirty-write'),
   'P1 dirty read': phenomenon('P1', 'dirty-read'),

@@ -1,11 +1,11 @@
 /**
- * Transactions under concurrency controls: locking at several degrees, two-phase locking, versions and snapshots, timestamps,
- * validation. A workload is a few transactions with fixed programs (workloads.ts), and the checker runs them in every order that the
- * control lets through. A control (controls/) answers each step of a transaction: it is granted, it waits, or the transaction is
- * aborted. What is committed is judged by the level that the control promises, or phenomenon by phenomenon, as in the paper's Table 4.
+ * Transactions under concurrency controls: degrees of locking, two-phase locking, multiversion snapshots, timestamp ordering and optimistic
+ * validation. A workload (workloads.ts) is a few transactions with fixed programs, and the checker explores every interleaving that the
+ * control (controls/) allows. The control grants, blocks or aborts each step. The result is checked against the control's isolation level,
+ * or phenomenon by phenomenon as in the paper's Table 4.
  *
- * Source: Berenson, Bernstein, Gray, Melton, O'Neil & O'Neil, A critique of ANSI SQL isolation levels, SIGMOD 1995. Each control
- * names its own.
+ * Source: Berenson, Bernstein, Gray, Melton, O'Neil & O'Neil, A critique of ANSI SQL isolation levels, SIGMOD 1995. Each control cites its
+ * own source.
  */
 import { cell, cells, defineModel, everyOf, type Id, ids, type Model, monitor } from '../../checker/index.ts'
 import { transactions as transactionMonitor } from '../../properties/in-models/transactions.ts'
@@ -72,12 +72,12 @@ export const transactions: Model = defineModel({
   },
   bugs,
   state: (c) => ({
-    /** The database: versions of keys, locks, the order of commits, and what each transaction has done. */
+    /** These four slots form the `Database`. */
     versions: cell<VersionsByKey>(unwritten),
     locks: cell<readonly Lock[]>([]),
     commits: cell<readonly Id[]>([]),
     transaction: cells<RunningTransaction>(workloads[c.workload].length, ready),
-    /** What the clients have seen, judged at a level. */
+    /** Checks the clients' history against an isolation level. */
     seen: monitor(transactionMonitor(levelOf(c) ?? 'read-uncommitted')),
   }),
   roles: (c) => ({ transaction: workloads[c.workload].length }),
@@ -87,7 +87,7 @@ export const transactions: Model = defineModel({
     const everyone = ids(system.programs.length)
     type Draft = Parameters<NonNullable<Parameters<typeof on.action>[0]['then']>>[0]
 
-    /** A queue passes nobody over for ever; to whom it matters is only who begins again. */
+    /** Strong fairness models a lock queue that never skips a waiter forever. It matters only when transactions restart. */
     const fair = c.judge === 'progress' ? 'strong' : 'weak'
 
     const become = (s: Draft, before: Database, result: Database): void => {
@@ -98,12 +98,12 @@ export const transactions: Model = defineModel({
       if (after.commits !== before.commits) s.commits = after.commits
       for (const t of everyone) if (isChanged(before, after, t)) s.transaction[t] = transaction(after, t)
     }
-    /** The next step, if it is of this kind and need not wait: as a list, of one or none. */
+    /** Returns the next step as a one-element list if it is of kind `is` and does not block, otherwise an empty list. */
     const next = (db: Database, t: Id, is: Statement['is']): readonly Statement[] => {
       const step = nextStep(system, db, t)
       return step?.is === is && ask(system, db, t, step).is !== 'waits' ? [step] : []
     }
-    /** Enabled iff it is the next step of the transaction, and the transaction need not wait for it. */
+    /** Creates the action for a kind of statement with a key. Enabled iff it is the transaction's next step and does not block. */
     const onKey = (is: Statement['is']) =>
       on.action({
         each: everyone,
@@ -111,7 +111,7 @@ export const transactions: Model = defineModel({
         over: (s, t) => next(database(s), t, is).map(({ key }) => key),
         then: (s, t, key) => become(s, database(s), taken(system, database(s), t, { is, key })),
       })
-    /** The same of steps that name no key. */
+    /** Like `keyedAction`, for statements without a key. */
     const onAll = (is: Statement['is']) =>
       on.action({
         each: everyone,
@@ -138,7 +138,7 @@ export const transactions: Model = defineModel({
       update: onKey('update'),
       commit: onAll('commit'),
       rollback: onAll('rollback'),
-      /** Enabled iff transactions are deadlocked, and somebody looks: any of them is aborted. */
+      /** Enabled iff there is a deadlock and the policy is `detection`. Any transaction on the cycle may be the victim. */
       breakDeadlock: on.action({
         fair: 'weak',
         over: (s) => (c.deadlocks === 'detection' ? deadlocked(waiting(system, database(s))) : []),
@@ -147,7 +147,7 @@ export const transactions: Model = defineModel({
           become(s, database(s), withoutVictims(system, database(s), victims))
         },
       }),
-      /** Enabled iff the transaction waits, and may not wait for ever. */
+      /** Enabled iff the transaction is blocked and the policy is `timeout`. */
       timeOut: on.action({
         each: everyone,
         fair: 'weak',
@@ -257,7 +257,7 @@ function isOver(all: Transactions): boolean {
   return all.every(({ status }) => status === 'committed' || status === 'aborted')
 }
 
-/** What clients tell the monitor. */
+/** The events of the transaction monitor. */
 interface Clients {
   begin(t: Id): void
   read(t: Id, key: Key, version: Version | Draft): void
@@ -266,10 +266,13 @@ interface Clients {
   abort(t: Id): void
 }
 
-/** What its writer is yet to write over. */
+/** An intermediate version, which its writer will overwrite. */
 type Draft = `draft of ${Id}`
 
-/** What has happened between two states of the database. Repeatable reads are of items: a row that is not there is none. */
+/**
+ * Reports the operations between two database states to the monitor. Repeatable read protects only existing items, so absent rows are not
+ * reported at that level.
+ */
 function tell({ programs }: TransactionSystem, before: Database, seen: Clients, after: Database, level: IsolationLevel): void {
   for (const t of ids(before.transactions.length)) {
     const [old, now] = [transaction(before, t), transaction(after, t)]
@@ -294,13 +297,13 @@ function systemOf(c: Choice & { readonly workload: keyof typeof workloads }, bug
   return { control: controlOf(c, bug), programs: c.control === 'none' ? programs.map(torn) : programs }
 }
 
-/** The level that is judged, if any. */
+/** Returns the isolation level to check, if any. */
 function levelOf({ control, judge }: Pick<Choice, 'control'> & { readonly judge: string }): IsolationLevel | null {
   if (judge === 'promise') return promises[control]
   return judge === 'phenomena' || judge === 'costs' || judge === 'progress' ? null : (judge as IsolationLevel)
 }
 
-/** Whether the holder stands in the way of a step that writes without having written the key itself. */
+/** Returns whether `step` writes a key that `holder` has not written. */
 function hasOnlyRead(db: Database, holder: Id, step: Statement): boolean {
   const { key } = step
   return isWrite(step) && key !== null && !transaction(db, holder).writes.includes(key)

@@ -14,7 +14,7 @@ import type { Key } from './database.ts'
 
 export interface Statement {
   readonly is: 'read' | 'fetch' | 'readRows' | 'write' | 'update' | 'move' | 'commit' | 'rollback'
-  /** Of those that read or write a key. */
+  /** The key that the statement reads or writes, or null. */
   readonly key: Key | null
 }
 
@@ -22,60 +22,60 @@ export type TransactionProgram = readonly Statement[]
 
 export type WorkloadTextName = keyof typeof texts
 
-/** The paper's histories, as what each transaction wants to do. */
+/** The paper's histories, split into one program per transaction. */
 const texts = {
-  /** Both set x and y to values of their own (P0). */
+  /** Both write x and y (P0). */
   'dirty-write': ['w[x] w[y] c', 'w[x] w[y] c'],
-  /** The same, and one who looks at what they leave (G0 of Adya 1999). */
+  /** As `dirty-write`, with a reader that observes the result (G0 of Adya 1999). */
   'dirty-write-seen': ['w[x] w[y] c', 'w[x] w[y] c', 'r[x] r[y] c'],
   /** One reads while the other is between two writes (P1; H1). */
   'dirty-read': ['w[x] w[y] c', 'r[x] r[y] c'],
-  /** One reads what the other takes back (A1). */
+  /** One reads a write that the other rolls back (A1). */
   'aborted-read': ['w[x] a', 'r[x] c'],
-  /** One reads what the other writes again before it commits (G1b of Adya 1999). */
+  /** One reads a value that the other overwrites before it commits (G1b of Adya 1999). */
   'intermediate-read': ['w[x] w[x] c', 'r[x] c'],
-  /** Each reads what the other writes (G1c of Adya 1999). */
+  /** Each reads the key that the other writes (G1c of Adya 1999). */
   'circular-flow': ['w[x] r[y] c', 'w[y] r[x] c'],
-  /** One after the other changes both items, and one who looks may see the later one and then the earlier one (OTV). */
+  /** Two transactions write both items in turn, and a reader may see the later one and then the earlier one (OTV). */
   'observed-vanishes': ['w[x] w[y] c', 'u[x] w[y] c', 'r[x] r[y] c'],
   /** One reads an item twice (P2, A2). */
   'fuzzy-read': ['r[x] r[x] c', 'w[x] c'],
   'fuzzy-read-by-cursor': ['rc[x] rc[x] c', 'w[x] c'],
   /** One reads the rows twice (A3). */
   phantom: ['r[P] r[P] c', 'w[p] c'],
-  /** One reads the rows, and then finds one more as it writes it. */
+  /** One reads the rows, then updates a row that the other has inserted since. */
   'phantom-in-write': ['r[P] u[p] c', 'w[p] c'],
-  /** Both add a row if the rows leave room for it: section 4.2, hours of tasks that must not exceed 8 (P3). */
+  /** Both insert a row if a constraint allows it: section 4.2, task hours that must not exceed 8 (P3). */
   'phantom-constraint': ['r[P] w[p] c', 'r[P] w[q] c'],
-  /** Both add the same row if it is not there. */
+  /** Both insert the same row if it is absent. */
   'same-row': ['r[P] w[p] c', 'r[P] w[p] c'],
-  /** Both add to an item (P4; H4). */
+  /** Both increment an item (P4; H4). */
   'lost-update': ['r[x] w[x] c', 'r[x] w[x] c'],
-  /** The same through cursors (P4C). */
+  /** A lost update through cursors (P4C). */
   'lost-update-by-cursor': ['rc[x] w[x] c', 'rc[x] w[x] c'],
-  /** The same in one statement each. */
+  /** Both increment an item in a single statement. */
   counter: ['u[x] c', 'u[x] c'],
   /** One reads two items that the other changes together (A5A). */
   'read-skew': ['r[x] r[y] c', 'w[x] w[y] c'],
   'read-skew-by-cursor': ['rc[x] m rc[y] c', 'w[x] w[y] c'],
-  /** The same of rows and an item. */
+  /** Read skew between a predicate and an item. */
   'read-skew-of-rows': ['r[P] r[x] c', 'w[p] w[x] c'],
-  /** The same, where the second item is found as it is written. */
+  /** Read skew in which an update reads the second item. */
   'read-skew-in-write': ['r[x] u[y] c', 'w[x] w[y] c'],
   /** Each changes the item on which the other relies (A5B; H5). */
   'write-skew': ['r[x] w[y] c', 'r[y] w[x] c'],
   'write-skew-by-cursor': ['rc[x] w[y] c', 'rc[y] w[x] c'],
   /** Each changes both items, in opposite orders. */
   'crossing-updates': ['u[x] u[y] c', 'u[y] u[x] c'],
-  /** The same in one order. */
+  /** Both update both items in the same order. */
   'ordered-updates': ['u[x] u[y] c', 'u[x] u[y] c'],
-  /** One keeps another from its second write, and takes its own back; a third looks at what is there. */
+  /** One blocks the other's second write and then rolls back, while a third reads both items. */
   'blocked-write': ['w[y] a', 'w[x] w[y] c', 'r[x] r[y] c'],
-  /** Fekete, O'Neil & O'Neil 2004: a withdrawal from y, a deposit to x, and somebody who only looks. */
+  /** Fekete, O'Neil & O'Neil 2004: a withdrawal from y, a deposit to x, and a read-only transaction. */
   'read-only-anomaly': ['r[x] r[y] w[y] c', 'u[x] c', 'r[x] r[y] c'],
-  /** Adya 1999, Sovran et al. 2011: two writers and two readers who may disagree about which was first. */
+  /** Adya 1999, Sovran et al. 2011: two writers, and two readers that may see their writes in opposite orders. */
   'long-fork': ['w[x] c', 'w[y] c', 'r[x] r[y] c', 'r[y] r[x] c'],
-  /** A chain of three that each overwrite what the one before has read. */
+  /** Three transactions whose anti-dependencies can form a cycle. */
   chain: ['r[x] w[y] c', 'r[y] w[q] c', 'r[P] w[x] c'],
 } as const
 
@@ -89,7 +89,7 @@ const kinds: Readonly<Record<string, Statement['is']>> = {
   a: 'rollback',
 }
 
-/** By name, the program of each transaction. */
+/** The transaction programs of each workload. */
 export const workloads: Readonly<Record<WorkloadTextName, readonly TransactionProgram[]>> = Object.fromEntries(
   Object.entries(texts).map(([name, programs]) => [name, programs.map(parsed)]),
 ) as Record<string, readonly TransactionProgram[]> as Readonly<Record<WorkloadTextName, readonly TransactionProgram[]>>
@@ -105,7 +105,7 @@ export function writesFrom(program: TransactionProgram, done: number, key: Key):
 
 export const workloadNames: readonly WorkloadTextName[] = Object.keys(texts) as WorkloadTextName[]
 
-/** Without any control, even a statement may be interrupted. */
+/** Splits each update into a separate read and write, for the control `none`, which does not make statements atomic. */
 export function torn(program: TransactionProgram): TransactionProgram {
   return program.flatMap(
     (step): TransactionProgram =>

@@ -24,19 +24,19 @@ export const twoPhaseCommit: Model = defineModel({
   },
   constants: { resourceManagers: { default: 5, min: 1, max: 12, about: 'participants of the transaction' } },
   state: (c) => ({
-    /** What each resource manager has decided. */
+    /** The state of each resource manager. */
     rm: cells<'working' | 'prepared' | 'committed' | 'aborted'>(c.resourceManagers, 'working'),
-    /** What the transaction manager has decided. */
+    /** The state of the transaction manager. */
     tm: cell<'init' | 'committed' | 'aborted'>('init'),
-    /** Which resource managers the transaction manager knows to be prepared. */
+    /** The resource managers whose Prepared message the transaction manager has received. */
     prepared: cells(c.resourceManagers, false as boolean),
-    /** Everything ever sent. */
+    /** All messages ever sent. */
     messages: set<Message>(),
   }),
   symmetry: (c) => ({ ids: ids(c.resourceManagers), in: { rm: perId(), prepared: perId(), messages: { from: 'id' } } }),
   roles: (c) => ({ 'resource manager': c.resourceManagers, 'transaction manager': null }),
   actions: (on, c) => ({
-    /** TMRcvPrepared: enabled iff the outcome is open and this resource manager has said that it is prepared. */
+    /** TMRcvPrepared: enabled iff the outcome is open and this resource manager has sent Prepared. */
     receivePrepared: on.action({
       by: 'transaction manager',
       each: ids(c.resourceManagers),
@@ -45,7 +45,7 @@ export const twoPhaseCommit: Model = defineModel({
         s.prepared[rm] = true
       },
     }),
-    /** TMCommit: enabled iff the outcome is open and everyone is known to be prepared. */
+    /** TMCommit: enabled iff the outcome is open and all Prepared messages have been received. */
     commit: on.action({
       by: 'transaction manager',
       when: (s) => s.tm === 'init' && s.prepared.every((isPrepared) => isPrepared),
@@ -80,7 +80,7 @@ export const twoPhaseCommit: Model = defineModel({
         s.rm[rm] = 'aborted'
       },
     }),
-    /** RMRcvCommitMsg: enabled iff the transaction manager has said commit. */
+    /** RMRcvCommitMsg: enabled iff Commit has been sent. */
     receiveCommit: on.action({
       each: ids(c.resourceManagers),
       when: (s) => s.messages.has({ kind: 'commit' }),
@@ -88,7 +88,7 @@ export const twoPhaseCommit: Model = defineModel({
         s.rm[rm] = 'committed'
       },
     }),
-    /** RMRcvAbortMsg: enabled iff the transaction manager has said abort. */
+    /** RMRcvAbortMsg: enabled iff Abort has been sent. */
     receiveAbort: on.action({
       each: ids(c.resourceManagers),
       when: (s) => s.messages.has({ kind: 'abort' }),

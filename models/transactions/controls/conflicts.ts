@@ -1,13 +1,12 @@
 /**
- * What happens when a transaction asks for what others hold. Waiting for each other in a cycle is a deadlock: it is detected and
- * one of the cycle is aborted, or it is prevented by who may wait for whom.
+ * Policies for lock conflicts. A cycle of waiting transactions is a deadlock, which a policy either resolves or prevents.
  *
- *     detection    all wait; a detector aborts one of a cycle, whichever
- *     wait-die     an older transaction waits for younger ones; a younger one dies
- *     wound-wait   an older transaction has younger ones aborted; a younger one waits
- *     no-wait      nobody waits
- *     timeout      all wait, and whoever does may be aborted for having waited too long
- *     undetected   all wait, if need be for ever
+ * - detection: all wait, and a detector aborts any one transaction of a cycle
+ * - wait-die: an older transaction waits for younger ones; a younger one aborts
+ * - wound-wait: an older transaction aborts younger ones; a younger one waits
+ * - no-wait: the requester aborts
+ * - timeout: all wait, and any waiting transaction may be aborted
+ * - undetected: all wait, possibly forever
  *
  * Source: Rosenkrantz, Stearns & Lewis, System level concurrency control for distributed database systems, TODS 3(2), 1978 (wait-die,
  * wound-wait); Bernstein, Hadzilacos & Goodman, Concurrency Control and Recovery in Database Systems, 1987, sections 3.4 and 3.11.
@@ -19,12 +18,12 @@ import { aborts, type ControlAnswer, type Refusal } from './control.ts'
 export const deadlockPolicies = ['detection', 'wait-die', 'wound-wait', 'no-wait', 'timeout', 'undetected'] as const
 export type DeadlockPolicy = (typeof deadlockPolicies)[number]
 
-/** Two of the policies ask who is older. Who begins again is as old as before, so that everybody is the oldest in the end. */
+/** Assigns an age if the policy compares ages. A restarted transaction retains its age, so it eventually becomes the oldest. */
 export function begun(policy: DeadlockPolicy, db: Database, t: Id): Database {
   return (policy === 'wait-die' || policy === 'wound-wait') && transaction(db, t).age === 0 ? aged(db, t) : db
 }
 
-/** Answers a request that others stand in the way of, if any; `request` is asked again once none does. */
+/** Runs `request` if there are no conflicting `holders`, and otherwise applies the policy. */
 export function unlessHeld<A extends ControlAnswer>(
   policy: DeadlockPolicy,
   db: Database,

@@ -1,14 +1,13 @@
 /**
- * What a concurrency control is: it answers what transactions ask for. Each control is a few pure functions over the database, so that
- * they can be compared side by side. What all have in common (what a transaction has seen and written is noted, an abort takes
- * everything back) is done around them.
+ * The interface of a concurrency control: pure functions over the database that grant, block or abort each request. Bookkeeping common to
+ * all controls (read and write sets, rollback) is in steps.ts.
  */
 import type { Id } from '../../../checker/index.ts'
 import { type Database, type Key, rows, type Version } from '../database.ts'
 
-/** Who waits does not hold anything new; it asks again when something has changed. */
+/** A control's decision. A waiting transaction acquires nothing, and its request is evaluated again in later states. */
 export type ControlAnswer = { readonly is: 'granted'; readonly db: Database } | Refusal
-/** The versions that a read sees, by key. */
+/** A decision on a read. If granted, `sees` has the version read of each key. */
 export type ReadAnswer = { readonly is: 'granted'; readonly db: Database; readonly sees: readonly SeenVersion[] } | Refusal
 export type Refusal = { readonly is: 'waits'; readonly for: readonly Id[] } | { readonly is: 'aborts' }
 
@@ -19,11 +18,11 @@ export interface SeenVersion {
 
 export interface ConcurrencyControl {
   begin(db: Database, t: Id): Database
-  /** Through a cursor, or without one. */
+  /** Reads an item, through a cursor if `isByCursor`. */
   read(db: Database, t: Id, key: Key, isByCursor: boolean): ReadAnswer
-  /** All rows that satisfy P. */
+  /** Reads all rows that satisfy the predicate P. */
   readRows(db: Database, t: Id): ReadAnswer
-  /** The cursor leaves where it is; matters to locking only. */
+  /** Moves the cursor off its item. Only locking controls need this. */
   move?(db: Database, t: Id): Database
   write(db: Database, t: Id, key: Key): ControlAnswer
   commit(db: Database, t: Id): ControlAnswer
@@ -35,12 +34,12 @@ export function granted(db: Database): ControlAnswer {
   return { is: 'granted', db }
 }
 
-/** A read of these keys. */
+/** Grants a read of `keys`, with the versions that `versionOf` selects. */
 export function sees(db: Database, keys: readonly Key[], versionOf: (key: Key) => Version): ReadAnswer {
   return { is: 'granted', db, sees: keys.map((key) => ({ key, version: versionOf(key) })) }
 }
 
-/** A control to which a predicate is no more than its rows, those that are not there included. */
+/** Implements a predicate read as a read of every row, including absent ones. */
 export function rowByRow(read: (db: Database, t: Id, key: Key) => ReadAnswer): ConcurrencyControl['readRows'] {
   return (db, t) =>
     rows.reduce<ReadAnswer>(

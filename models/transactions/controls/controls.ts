@@ -1,4 +1,4 @@
-/** The concurrency controls by name, and what each promises. */
+/** The concurrency controls by name, and their isolation levels. */
 import type { IsolationLevel } from '../../../properties/index.ts'
 import type { TransactionBugs } from '../bugs.ts'
 import type { DeadlockPolicy } from './conflicts.ts'
@@ -23,7 +23,7 @@ export type ControlName =
   | 'optimistic-validation'
   | LockingLevel
 
-/** The level that each promises; the first two promise none. */
+/** The isolation level that each control guarantees, or null for none. */
 export const promises: Readonly<Record<ControlName, IsolationLevel | null>> = {
   none: null,
   'write-locks-short': null,

@@ -1,6 +1,6 @@
 /**
- * Snapshot isolation, first committer wins: what a transaction writes stays private until it commits, which it may unless somebody
- * who has committed since its snapshot wrote what it has written. Nobody waits for anybody.
+ * Snapshot isolation, first committer wins. Writes stay private until commit. The commit fails if a transaction that committed after the
+ * snapshot wrote one of the same keys. Transactions never wait.
  *
  * Source: Berenson et al. 1995, section 4.2.
  */

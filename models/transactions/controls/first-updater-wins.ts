@@ -1,9 +1,9 @@
 /**
- * Snapshot isolation, first updater wins: who wants to write what another one has written and not committed waits. If the other
- * commits, or has committed since the snapshot, the transaction is aborted at once.
+ * Snapshot isolation, first updater wins. A writer waits for an uncommitted write of the same key. It is aborted if that write commits, or
+ * if the key already has a version committed after its snapshot.
  *
- * Source: Fekete, O'Neil & O'Neil, A read-only transaction anomaly under snapshot isolation, SIGMOD Record 33(3), 2004;
- * PostgreSQL 17 documentation, section 13.2.2.
+ * Source: Fekete, O'Neil & O'Neil, A read-only transaction anomaly under snapshot isolation, SIGMOD Record 33(3), 2004; PostgreSQL 17
+ * documentation, section 13.2.2.
  */
 import type { TransactionBugs } from '../bugs.ts'
 import { installed, rows, uncommittedWriters } from '../database.ts'

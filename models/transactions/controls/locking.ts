@@ -5,11 +5,11 @@ import { type ConcurrencyControl, granted, type ReadAnswer, sees } from './contr
 
 type Duration = 'none' | 'short' | 'long'
 
-/** A row of Table 2. */
+/** The lock durations of an isolation level: a row of Table 2 in Berenson et al. 1995. */
 interface Discipline {
-  /** Read locks on items and on rows that are found. */
+  /** Read locks on items and on the rows that a predicate read finds. */
   readonly reads: Duration
-  /** The same of reads by a cursor; `held` is as long as it stays there. */
+  /** Read locks taken through a cursor. `held` lasts until the cursor moves. */
   readonly cursors: Duration | 'held'
   /** Read locks on predicates. */
   readonly predicates: Duration
@@ -38,7 +38,7 @@ export const disciplines: Readonly<Record<LockingLevel, Discipline>> = {
 }
 
 export function locking(discipline: Discipline, policy: DeadlockPolicy, bug: TransactionBugs): ConcurrencyControl {
-  /** Takes a lock and does something under it. */
+  /** Acquires a lock for `duration` and runs `then` under it. */
   const under = (db: Database, lock: Lock, duration: Duration | 'held', then: (db: Database) => ReadAnswer): ReadAnswer => {
     if (duration === 'none') return then(db)
     const others = isUnchecked(db, lock, bug) ? [] : holders(db, lock)
@@ -66,7 +66,7 @@ export function locking(discipline: Discipline, policy: DeadlockPolicy, bug: Tra
   }
 }
 
-/** Of bug upgrade-without-conflict-check: whoever has a lock on a key to read it may write it. */
+/** The bug `upgrade-without-conflict-check`: returns whether this is a lock upgrade that skips the conflict check. */
 function isUnchecked(db: Database, { by, on, mode }: Lock, bug: TransactionBugs): boolean {
   return bug('upgrade-without-conflict-check') && mode === 'write' && db.locks.some((held) => held.by === by && held.on === on)
 }

@@ -1,4 +1,4 @@
-/** No control: everybody reads and writes the newest version in place. Not even the read and the write of one statement belong together. */
+/** No concurrency control: transactions read and write the newest version in place. Even a single update statement is not atomic. */
 import { committed, installed, newest } from '../database.ts'
 import { type ConcurrencyControl, granted, rowByRow, sees } from './control.ts'
 

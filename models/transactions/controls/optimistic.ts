@@ -1,7 +1,6 @@
 /**
- * Optimistic concurrency control, with serial validation: a transaction reads what is committed, and writes to private copies. When it
- * wants to commit, it is valid if nobody who has committed since it began has written what it has read. Then its writes take effect
- * at once.
+ * Optimistic concurrency control with serial validation. A transaction reads committed data and writes to private copies. It commits if no
+ * transaction that committed since its start wrote a key that it read. Its writes are then installed atomically.
  *
  * Source: Kung & Robinson, On optimistic methods for concurrency control, TODS 6(2), 1981, section 4.
  */
@@ -13,7 +12,7 @@ import { committedNext, committedSince, withSnapshot } from './snapshots.ts'
 
 export function optimisticValidation(bug: TransactionBugs): ConcurrencyControl {
   return {
-    // The start number of the paper: how many had committed. What is read is no snapshot.
+    // Records the paper's start number: the number of commits so far. Reads do not use a snapshot.
     begin: withSnapshot,
     read,
     readRows: rowByRow(read),

@@ -1,6 +1,6 @@
 /**
- * Read committed with versions: each statement sees what was committed when it began, and nobody waits to read. Writers of the same
- * key wait for each other, and then write over what is there.
+ * Multiversion read committed. Each statement sees the data committed before it began, and reads never wait. Writers of the same key wait
+ * for each other and then overwrite.
  *
  * Source: PostgreSQL 17 documentation, section 13.2.1; Berenson et al. 1995, section 4.3 (Oracle Consistent Read).
  */

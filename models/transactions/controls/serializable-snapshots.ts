@@ -1,11 +1,10 @@
 /**
- * Serializable snapshot isolation: snapshot isolation that also aborts what may become a cycle. Every such cycle has a pivot: a
- * transaction with an anti-dependency in and one out, both with transactions that ran at the same time. So a transaction that is a
- * pivot is aborted when it wants to commit, and one that makes a pivot of a transaction that has committed is aborted at once.
+ * Serializable snapshot isolation. Under snapshot isolation, every cycle in the serialization graph has a pivot: a transaction with an
+ * incoming and an outgoing anti-dependency, both with concurrent transactions. A pivot is aborted at commit, and an operation that would
+ * turn a committed transaction into a pivot aborts its own transaction.
  *
- * An anti-dependency is derived here from what transactions have read and written, where the paper keeps two flags per transaction.
- * Those of aborted transactions are forgotten, as in Cahill's thesis (University of Sydney, 2009): of flags that stay,
- * both sides of a write skew may be aborted.
+ * The paper stores two flags per transaction; here anti-dependencies are derived from the read and write sets. Those of aborted
+ * transactions are dropped, as in Cahill's thesis (University of Sydney, 2009), because stale flags can abort both sides of a write skew.
  *
  * Source: Cahill, Röhm & Fekete, Serializable isolation for snapshot databases, SIGMOD 2008, section 3.
  */
@@ -21,7 +20,7 @@ export function serializableSnapshots(policy: DeadlockPolicy, time: SnapshotTime
   const snapshots = firstUpdaterWins(policy, time, bug)
   const isTooLate = (pivots: readonly Id[], db: Database, has: (db: Database, t: Id) => boolean): boolean =>
     !bug('ssi-forgets-committed-pivot') && pivots.some((pivot) => has(db, pivot))
-  /** Whether somebody who has committed a newer version has an anti-dependency out already. */
+  /** Aborts the reader if a committed writer of a newer version already has an outgoing anti-dependency. */
   const checked = (answer: ReadAnswer, t: Id): ReadAnswer => {
     if (answer.is !== 'granted') return answer
     const { db, sees } = answer
@@ -32,7 +31,7 @@ export function serializableSnapshots(policy: DeadlockPolicy, time: SnapshotTime
     ...snapshots,
     read: (db, t, key, isByCursor) => checked(snapshots.read(db, t, key, isByCursor), t),
     readRows: (db, t) => checked(snapshots.readRows(db, t), t),
-    /** Whether somebody who has read the key and committed has an anti-dependency in already. */
+    /** Aborts the writer if a committed reader of the key already has an incoming anti-dependency. */
     write: (db, t, key) => {
       const answer = snapshots.write(db, t, key)
       if (answer.is !== 'granted') return answer
@@ -43,7 +42,7 @@ export function serializableSnapshots(policy: DeadlockPolicy, time: SnapshotTime
   }
 }
 
-/** Anti-dependencies out: who has written, at the same time, a newer version than this one has read. */
+/** Returns the outgoing anti-dependencies of `t`: concurrent writers of versions newer than those that it read. */
 function overwritersOf(db: Database, t: Id): readonly Id[] {
   return transaction(db, t).reads.flatMap(({ key, version }) => overwriters(db, t, key, version))
 }
@@ -52,7 +51,7 @@ function overwriters(db: Database, t: Id, key: Key, version: Version): readonly 
   return newerThan(db, key, version).filter((writer) => writer !== t && !isInSnapshot(db, writer, t))
 }
 
-/** Anti-dependencies in. */
+/** Returns the incoming anti-dependencies of `t`. */
 function readersOf(db: Database, t: Id): readonly Id[] {
   return ids(db.transactions.length).filter((reader) => overwritersOf(db, reader).includes(t))
 }

@@ -1,9 +1,8 @@
 /**
- * Timestamp ordering: transactions get timestamps when they begin, and whatever they do has to be as if they had run one after the
- * other in that order. Who comes too late is aborted. It is the strict variant: nobody reads or overwrites what is not committed,
- * but waits for it; always for an older transaction, so that there is no deadlock.
+ * Strict timestamp ordering. Each transaction gets a timestamp at begin, and is aborted if an operation arrives too late for that serial
+ * order. An operation on uncommitted data waits, always for an older transaction, so there are no deadlocks.
  *
- * Timestamps of reads and writes are derived here from what has been read and written.
+ * The read and write timestamps of keys are derived from the read and write sets.
  *
  * Source: Bernstein, Hadzilacos & Goodman, Concurrency Control and Recovery in Database Systems, 1987, section 4.2.
  */
@@ -13,7 +12,7 @@ import { aged, committed, type Database, installed, isOlder, type Key, newest, t
 import { aborts, type ConcurrencyControl, type ControlAnswer, granted, rowByRow, sees } from './control.ts'
 
 export function timestampOrdering(bug: TransactionBugs): ConcurrencyControl {
-  /** Does something to a key, unless a younger transaction has written it, or an older one has not committed what it wrote. */
+  /** Aborts if a younger transaction has written the key, waits if an older one has an uncommitted write, and otherwise runs `then`. */
   const inOrder = <A extends ControlAnswer>(
     db: Database,
     t: Id,
