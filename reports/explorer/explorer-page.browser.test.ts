@@ -11,7 +11,7 @@ import { at, by, digest, type ExploringOptions, exploringIn, type Opened, said }
 
 const hostile = '</script><img src=x onerror=alert(1)> \u202egnirts 👩‍💻 "quotes" \u2028 &amp;'
 
-/** A model whose every name and value would do something, were it taken for markup. */
+/** A model with markup in every name and value. */
 const hostileModel: Model = defineModel({
   name: hostile,
   about: hostile,
@@ -46,7 +46,7 @@ describe.skipIf(browserProgram === null)(`the page of the explorer${browserProgr
   const exploring = (model: Model, use: (opened: Opened) => Promise<void>, options?: ExploringOptions): Promise<void> =>
     exploringIn(browser, model, use, options)
 
-  it('is walked by mouse: choose, go back, branch, come back to the branch, and forget it', async () => {
+  it('takes steps, goes back, switches branches and removes a branch with the mouse', async () => {
     await exploring(raft, async ({ page }) => {
       await by(page, 'server 0').click()
       await at(page, 1, 1)
@@ -81,7 +81,7 @@ describe.skipIf(browserProgram === null)(`the page of the explorer${browserProgr
     })
   })
 
-  it('is walked by keyboard alone, and says what each step would change', async () => {
+  it('can be operated by keyboard alone and lists the changes of each step', async () => {
     await exploring(raft, async ({ page }) => {
       await expect
         .poll(() => page.getByRole('region', { name: 'by server 0' }).locator('.effects').first().textContent())
@@ -110,7 +110,7 @@ describe.skipIf(browserProgram === null)(`the page of the explorer${browserProgr
     })
   })
 
-  it('shows what refuses the actions that are not possible, and has no serious fault of accessibility, in the dark either', async () => {
+  it('shows the guards of disabled actions and passes accessibility checks in both themes', async () => {
     await exploring(twoPhaseCommit, async ({ page }) => {
       await page.locator('.choice').first().click()
       await at(page, 1, 1)
@@ -127,7 +127,7 @@ describe.skipIf(browserProgram === null)(`the page of the explorer${browserProgr
     })
   })
 
-  it('jumps to the nearest state that satisfies a predicate, which is a violation here, and saves the path as a trace', async () => {
+  it('jumps to the nearest state that satisfies a predicate and downloads the path as a trace', async () => {
     await exploring(
       raft,
       async ({ page }) => {
@@ -157,7 +157,7 @@ describe.skipIf(browserProgram === null)(`the page of the explorer${browserProgr
     )
   })
 
-  it('stops a search that is not wanted any more', async () => {
+  it('cancels a search when stop is clicked', async () => {
     await exploring(raft, async ({ page }) => {
       await page.getByRole('textbox', { name: /nearest state/ }).fill('false')
       await page.getByRole('button', { name: 'find', exact: true }).click()
@@ -169,7 +169,7 @@ describe.skipIf(browserProgram === null)(`the page of the explorer${browserProgr
     })
   })
 
-  it('shows the same at a link after the server was started again, and says so where the model is another one', async () => {
+  it('restores a link after a server restart and warns if the model has changed', async () => {
     let hash = ''
     let shown: string | null = ''
     const state = (page: Page): Promise<string | null> => page.getByRole('region', { name: 'state', exact: true }).textContent()
@@ -204,7 +204,7 @@ describe.skipIf(browserProgram === null)(`the page of the explorer${browserProgr
     })
   })
 
-  it('shows hostile text as text, and begins in another initial state', async () => {
+  it('escapes markup in model text and switches to another initial state', async () => {
     await exploring(hostileModel, async ({ page }) => {
       await page.locator('.choice').first().click()
       await at(page, 1, 1)
@@ -221,7 +221,7 @@ describe.skipIf(browserProgram === null)(`the page of the explorer${browserProgr
     })
   })
 
-  it('says what the model throws, claims nothing of that place, and goes back', async () => {
+  it('shows an error thrown by the model, with no verdict, and recovers on going back', async () => {
     const throwing = defineModel({
       name: 'throwing',
       about: 'It throws at its second step',
@@ -246,7 +246,7 @@ describe.skipIf(browserProgram === null)(`the page of the explorer${browserProgr
     })
   })
 
-  it('claims nothing of a place while the server has not answered', async () => {
+  it('shows no verdict while a request is pending', async () => {
     await exploring(raft, async ({ page }) => {
       await page.getByRole('heading', { name: 'nothing is violated here' }).waitFor()
       const held: Route[] = []
@@ -259,7 +259,7 @@ describe.skipIf(browserProgram === null)(`the page of the explorer${browserProgr
     })
   })
 
-  it('goes on while the browser refuses to change the URL, which follows later', async () => {
+  it('keeps working while the browser rejects URL changes and updates the URL later', async () => {
     await exploring(raft, async ({ page }) => {
       const first = await digest(page)
       const allow = await refuseHistory(page)
@@ -273,7 +273,7 @@ describe.skipIf(browserProgram === null)(`the page of the explorer${browserProgr
     })
   })
 
-  it('says so when the server is gone', async () => {
+  it('shows an error when the server has stopped', async () => {
     const explorer = await startExplorer(program(raft))
     const page = await browser.newPage()
     await page.goto(explorer.url)

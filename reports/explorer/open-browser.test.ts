@@ -4,13 +4,13 @@ import { join } from 'node:path'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { openBrowser } from './open-browser.ts'
 
-describe('opening a browser', () => {
+describe('openBrowser', () => {
   afterEach(() => vi.unstubAllEnvs())
 
   it.each([
     ['linux', 'xdg-open'],
     ['darwin', 'open'],
-  ] as const)('hands the address to the program of %s, and says whether there is one', async (platform, name) => {
+  ] as const)('passes the URL to the launcher on %s, or resolves to false if it is missing', async (platform, name) => {
     const place = mkdtempSync(join(tmpdir(), 'counterpoint-open-'))
     const seen = join(place, 'seen')
     vi.stubEnv('PATH', place)

@@ -15,7 +15,7 @@ import type { ChoicesAnswer, WalkAnswer } from './api.ts'
 import { ExplorerSession } from './session.ts'
 import { at, by, exploringIn, said } from './testing/exploring.ts'
 
-/** Each raises its flag, and one of them withdraws forever: a lasso from the state after step 4. */
+/** The steps of a lasso that loops from step 4: both processes raise their flags, and one backs off forever. */
 const politeness = check(peterson, { bugs: ['after-you'], properties: ['process0GetsIn'] }).violations.flatMap(({ trace }) =>
   trace.steps.map(({ action, process }) => ({ who: `process ${process}`, step: new RegExp(`^\\d ${action.replace('Again', ' again')}$`) })),
 )
@@ -27,7 +27,7 @@ describe.skipIf(browserProgram === null)(`paths in the explorer${browserProgram 
   })
   afterAll(() => browser.close())
 
-  it('are shown as a tree: by keyboard, with names that a link brings back, and long pieces in one line', async () => {
+  it('render as a keyboard-accessible tree that collapses long runs and is restored from a link', async () => {
     let hash = ''
     const treeOf = (page: Page) => page.getByRole('region', { name: 'what has been walked' })
     const summary = async (page: Page): Promise<string> => (await treeOf(page).textContent()) ?? ''
@@ -84,7 +84,7 @@ describe.skipIf(browserProgram === null)(`paths in the explorer${browserProgram 
     )
   })
 
-  it('that come back to a state are drawn so, with what that violates forever, and are saved as lassos', async () => {
+  it('show a loop with its liveness violation and can be saved as a lasso', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'counterpoint-explorer-'))
     const save = (trace: TraceDocument): string => {
       writeFileSync(join(folder, 'lasso.json'), writeTrace(trace))

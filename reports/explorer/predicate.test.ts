@@ -17,8 +17,8 @@ function refused(text: string): string {
   return 'it was taken'
 }
 
-describe('a predicate', () => {
-  it('has an example that works', () => {
+describe('a search predicate', () => {
+  it('has a generated example that holds in the initial state of every model', () => {
     for (const model of models) {
       const instance = program(model)
       const simulated = simulation(instance)
@@ -27,7 +27,7 @@ describe('a predicate', () => {
     }
   })
 
-  it('is an expression over the state and the constants, as in a property of the model', () => {
+  it('can read the state as s and the constants as c', () => {
     expect(test('s.server.every((one) => one.currentTerm === 0)')).toBe(0)
     expect(test("s.server.some(({ role }) => role.is === 'leader')")).toBe(-1)
     expect(test('s.server.length === c.servers && s.crashes === c.crashes')).toBe(0)
@@ -57,14 +57,14 @@ describe('a predicate', () => {
     ['(() => { throw null })()', /threw: null/],
     ['((f) => f(f))((f) => f(f))', /Maximum call stack size exceeded/],
     ['"\u202e<img>\nx', /^the predicate .* syntax error/],
-  ])('that is wrong is refused in one line: %j', (text, said) => {
+  ])('is rejected with a one-line error if invalid: %j', (text, said) => {
     const message = refused(text)
     expect(message).toMatch(said)
     expect(message).not.toContain('\n')
     expect(message.length).toBeLessThan(300)
   })
 
-  it('leaves nothing behind that a later one could see', () => {
+  it('does not share globals with later predicates', () => {
     expect(test('(() => { globalThis.left = 1; return true })()')).toBe(0)
     expect(test("typeof globalThis.left === 'undefined'")).toBe(0)
   })

@@ -24,7 +24,7 @@ beforeAll(async () => {
 })
 afterAll(() => explorer.close())
 
-/** Unlike fetch, this sends whatever host and origin it is told to. */
+/** Sends a raw request. Unlike fetch, it allows any Host and Origin header. */
 function send(method: string, path: string, headers: Readonly<Record<string, string>> = {}, body = ''): Promise<Told> {
   return new Promise((resolve, reject) => {
     const request = httpRequest(
@@ -45,8 +45,8 @@ function send(method: string, path: string, headers: Readonly<Record<string, str
 const own = (): Record<string, string> => ({ authorization: `Bearer ${token}`, 'content-type': 'application/json' })
 const place = JSON.stringify({ path: [0] })
 
-describe('the server of the explorer', () => {
-  it('serves its page and its answers to whoever has the token', async () => {
+describe('the explorer server', () => {
+  it('serves the page and the API to requests with the token', async () => {
     const page = await send('GET', `/?token=${token}`)
     expect(page).toMatchObject({ status: 200, headers: { 'content-type': 'text/html; charset=utf-8' } })
     expect(page.text).toContain("connect-src 'self'")
@@ -57,7 +57,7 @@ describe('the server of the explorer', () => {
     expect(local.status).toBe(200)
   })
 
-  it('has another token each time, of 192 bits', async () => {
+  it('generates a new 192-bit token on each start', async () => {
     const other = await startExplorer(program(raft))
     const [a, b] = [explorer, other].map(({ url }) => new URL(url).searchParams.get('token') ?? '')
     expect(a).toMatch(/^[\w-]{32}$/)
@@ -65,7 +65,7 @@ describe('the server of the explorer', () => {
     await other.close()
   })
 
-  it('is not reached by any address but that of the loopback', async () => {
+  it('listens on 127.0.0.1 only', async () => {
     expect(new URL(explorer.url).hostname).toBe('127.0.0.1')
     const isReached = await new Promise<boolean>((resolve) => {
       const socket = connect({ host: '127.0.0.2', port })
@@ -86,7 +86,7 @@ describe('the server of the explorer', () => {
     ['a wrong token', () => ({ ...own(), authorization: `Bearer ${token.slice(0, -1)}` }), 'the token is missing or wrong'],
     ['a token of the wrong kind', () => ({ ...own(), authorization: `Basic ${token}` }), 'the token is missing or wrong'],
   ]
-  it.each(foreign)('refuses %s in one line', async (_, headers, said) => {
+  it.each(foreign)('rejects %s with a one-line 403', async (_, headers, said) => {
     const { status, text, headers: sent } = await send('POST', '/api/path', headers(), place)
     expect({ status, text }).toEqual({
       status: 403,
@@ -95,13 +95,13 @@ describe('the server of the explorer', () => {
     expect(Object.keys(sent).filter((name) => name.startsWith('access-control'))).toEqual([])
   })
 
-  it('refuses its page without the token, and with one in the wrong place', async () => {
+  it('rejects a token that is missing, wrong or sent in the wrong place', async () => {
     for (const path of ['/', '/?token=', '/?token=x', '/?Token=x']) expect((await send('GET', path)).status).toBe(403)
     expect((await send('GET', '/', { authorization: `Bearer ${token}` })).status).toBe(403)
     expect((await send('POST', `/api/path?token=${token}`, { 'content-type': 'application/json' }, place)).status).toBe(403)
   })
 
-  it('answers nothing but GET / and POST /api', async () => {
+  it('returns 404 for everything except GET / and the POST /api routes', async () => {
     const asked = [
       ['GET', '/api/path'],
       ['POST', '/'],
@@ -120,7 +120,7 @@ describe('the server of the explorer', () => {
       expect((await send(method, path, own(), ['POST', 'PUT'].includes(method) ? place : '')).status).toBe(404)
   })
 
-  it('says the same careful things in every head, and lets no other page read it', async () => {
+  it('sets security headers and no CORS headers on every response', async () => {
     for (const reply of [await send('GET', `/?token=${token}`), await send('GET', '/'), await send('POST', '/api/path', own(), place)]) {
       expect(reply.headers).toMatchObject({
         'x-content-type-options': 'nosniff',
@@ -132,7 +132,7 @@ describe('the server of the explorer', () => {
     }
   })
 
-  it('takes no question that is too long, or of another type, and goes on', async () => {
+  it('rejects an oversized body or wrong content type and keeps serving', async () => {
     expect((await send('POST', '/api/path', own(), ' '.repeat(bodyMax + 1))).status).toBe(413)
     expect((await send('POST', '/api/path', { ...own(), 'content-type': 'text/plain' }, place)).status).toBe(415)
     expect((await send('POST', '/api/path', own(), place)).status).toBe(200)
@@ -151,14 +151,14 @@ describe('the server of the explorer', () => {
     [`{"path":[${'0,'.repeat(6000)}0]}`, 'path: path: '],
     ['{"path":{"length":1}}', 'path: path: '],
     [`${'['.repeat(20_000)}`, 'the request is not JSON'],
-  ])('answers the hostile body %.30s with one line', async (body, said) => {
+  ])('returns a one-line error for the malformed body %.30s', async (body, said) => {
     const { status, text } = await send('POST', '/api/path', own(), body)
     const { error } = JSON.parse(text) as { error: string }
     expect({ status, error }).toEqual({ status: 200, error: expect.stringContaining(said) })
     expect(error).not.toContain('\n')
   })
 
-  it('answers a bad predicate, and one that never ends, with one line, and goes on', async () => {
+  it('returns an error for an invalid or non-terminating predicate and keeps serving', async () => {
     expect(await ask(explorer, 'find', { path: [0], predicate: 's.' })).toEqual({
       error: expect.stringMatching(/^the predicate s\.: syntax error/),
     })
@@ -168,7 +168,7 @@ describe('the server of the explorer', () => {
     expect(await ask(explorer, 'find', { path: [0], predicate: 's.server[0].currentTerm === 1' })).toMatchObject({ path: [0, 0] })
   })
 
-  it('says in one line what a model throws, and goes on', async () => {
+  it('returns the first line of an error thrown by the model and keeps serving', async () => {
     const model = defineModel({
       name: 'throws',
       about: 'It throws',
@@ -191,7 +191,7 @@ describe('the server of the explorer', () => {
     await other.close()
   })
 
-  it('ends a search when nobody waits for it any more, and answers others meanwhile', async () => {
+  it('serves other requests during a search that the client then aborts', async () => {
     const { origin } = new URL(explorer.url)
     const stop = new AbortController()
     const searching = fetch(`${origin}/api/find`, {
@@ -205,7 +205,7 @@ describe('the server of the explorer', () => {
     await expect(searching).rejects.toThrow()
   })
 
-  it('refuses a port that is taken, in one line', async () => {
+  it('fails to start if the port is in use', async () => {
     await expect(startExplorer(program(raft), { port })).rejects.toThrow(/^port \d+ of 127\.0\.0\.1 is already in use; choose another one/)
   })
 })

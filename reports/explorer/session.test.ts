@@ -41,7 +41,7 @@ function sessionOf(model: Model, options: Parameters<typeof program>[1] = {}): E
   return new ExplorerSession(program(model, options))
 }
 
-/** Distances of all states from one, by the simulation. */
+/** Returns the BFS distance of every state reachable from `from`, using the simulator. */
 function distances(sim: Simulation, from: State): Map<string, { readonly state: State; readonly distance: number }> {
   const known = new Map([[canonicalKey(from), { state: from, distance: 0 }]])
   for (const { state, distance } of known.values())
@@ -52,8 +52,8 @@ function distances(sim: Simulation, from: State): Map<string, { readonly state: 
 
 const stateAt = (session: ExplorerSession, path: Path): State => session.walker.follow(path).at(-1)?.state as State
 
-describe('a place', () => {
-  it('says who takes a step by the name of its role, and by number where the model names none', async () => {
+describe('the path and choices routes', () => {
+  it('name the acting process by its role, or by number if the model has no roles', async () => {
     const { possible } = (await asked(sessionOf(dynamo), 'choices', { path: [0] })) as ChoicesAnswer
     expect([...new Set(possible.map(({ who }) => who))]).toEqual(['client 0', 'client 1'])
     expect(possible.find(({ who }) => who === 'client 1')?.messages).toEqual(['client 1 to node 0'])
@@ -61,7 +61,7 @@ describe('a place', () => {
     expect(plain.map(({ who, process }) => [who, process])).toEqual([0, 1, 2].map((node) => [`node ${node}`, node]))
   })
 
-  it('offers every successor of its state and nothing else, and says of all the rest what refuses it', async () => {
+  it('list exactly the successors as enabled and all other action instances as disabled', async () => {
     await fc.assert(
       fc.asyncProperty(fc.oneof(randomModel, randomActions), fc.integer(), fc.integer({ min: 1, max: 12 }), async (model, seed, steps) => {
         const session = sessionOf(model)
@@ -79,7 +79,7 @@ describe('a place', () => {
     )
   })
 
-  it('has the states that the path leads through', async () => {
+  it('return a digest and property values for each state on the path', async () => {
     const session = sessionOf(election)
     const { path } = (await asked(session, 'walk', { path: [0], steps: 9, seed: 4 })) as WalkAnswer
     const { view, digests, cut } = (await asked(session, 'path', { path })) as PathAnswer
@@ -88,7 +88,7 @@ describe('a place', () => {
     for (const strip of view.properties) expect(strip.holds).toHaveLength(path.length)
   })
 
-  it('tells how far a path fits that was made with another model', async () => {
+  it('truncate or reject a path that the model does not allow', async () => {
     const session = sessionOf(raft)
     expect(await asked(session, 'path', { path: [0, 1, 99, 0] })).toMatchObject({
       path: [0, 1],
@@ -103,19 +103,19 @@ describe('a place', () => {
     )
   })
 
-  it('shows the guard that refuses an action, with what it looked at', async () => {
+  it('report the source and read set of a false guard', async () => {
     const { refused } = (await asked(sessionOf(twoPhaseCommit), 'choices', { path: [0] })) as ChoicesAnswer
     const commit = refused.find(({ text }) => text === 'commit()')
     expect(commit?.by).toBe('when')
     expect(commit?.source).toMatch(/^\(s\)\s*=>/)
-    // The first member that is not prepared is where the answer is known.
+    // The guard stops reading at the first unprepared member.
     expect(commit?.slots).toEqual([
       { name: 'tm', value: 'init' },
       { name: 'prepared[0]', value: 'false' },
     ])
   })
 
-  it('says that an effect has nothing to choose from', async () => {
+  it('report an action as disabled when its effect chooses from an empty set', async () => {
     const model = defineModel({
       name: 'drawing',
       about: '',
@@ -135,7 +135,7 @@ describe('a place', () => {
     expect(await refusedAt([0, 0])).toMatchObject([{ text: 'draw()', by: 'then', source: null }])
   })
 
-  it("shows the model's own part of a guard that a network wraps, and in words what the network asks for", async () => {
+  it("report the network's condition separately from the model's guard", async () => {
     const options = { constants: { drops: 1, partitions: 1 } }
     const { refused } = (await asked(sessionOf(election, options), 'choices', { path: [0] })) as ChoicesAnswer
     const by = (text: string) => refused.find((one) => one.text.startsWith(text))
@@ -149,8 +149,8 @@ describe('a place', () => {
   })
 })
 
-describe('the nearest state', () => {
-  it('that satisfies a predicate is one at the least distance, and is found exactly where there is one', async () => {
+describe('the nearest-state search', () => {
+  it('finds a matching state at minimal distance if and only if one is reachable', async () => {
     const sum = fc.integer({ min: 0, max: 7 })
     const slot = fc.nat(3)
     await fc.assert(
@@ -178,7 +178,7 @@ describe('the nearest state', () => {
     )
   })
 
-  it('that has not been seen comes next, until all have been, those near the start first', async () => {
+  it('returns unseen states in breadth-first order until none is left', async () => {
     const session = sessionOf(twoPhaseCommit, { constants: { resourceManagers: 3 } })
     const sim = session.walker.simulation
     const all = distances(sim, session.walker.initial[0] as State)
@@ -212,14 +212,14 @@ describe('the nearest state', () => {
     return digests
   }
 
-  it('is not claimed to be nowhere where a limit ended the search', async () => {
+  it('reports the state or time limit that stopped it', async () => {
     const limited = new ExplorerSession(program(raft), { maxStates: 500 })
     expect(await asked(limited, 'find', { path: [0], predicate: 'false' })).toEqual({ path: null, states: 500, limit: '500 states' })
     const hurried = new ExplorerSession(program(raft), { timeMs: 200 })
     expect(await asked(hurried, 'find', { path: [0], predicate: 'false' })).toMatchObject({ path: null, limit: '0.2 s' })
   })
 
-  it('is not looked for any more when nobody wants to know', async () => {
+  it('stops when its signal is aborted', async () => {
     const stopped = new AbortController()
     const answer = sessionOf(raft).answer('find', { path: [0], predicate: 'false' }, stopped.signal)
     setTimeout(() => stopped.abort(), 100)
@@ -227,8 +227,8 @@ describe('the nearest state', () => {
   })
 })
 
-describe('a walk', () => {
-  it('is the same with the same seed, and stays within the boundary', async () => {
+describe('a random walk', () => {
+  it('is deterministic for a seed and stays inside the boundary', async () => {
     const session = sessionOf(raft)
     const walk = { path: [0], steps: 40, seed: 11 }
     const walked = (await asked(session, 'walk', walk)) as WalkAnswer
@@ -236,7 +236,7 @@ describe('a walk', () => {
     for (const { state } of session.walker.follow(walked.path)) expect(session.walker.simulation.inside(state)).toBe(true)
   })
 
-  it('stops where something is violated, and where no step is left within the boundary', async () => {
+  it('stops at a violation or when every step leaves the boundary', async () => {
     const session = sessionOf(counter)
     const violated = (await asked(session, 'walk', { path: [0], steps: 9, seed: 1 })) as WalkAnswer
     expect(violated).toEqual({ path: [0, 0, 0], ended: 'violated' })
@@ -246,7 +246,7 @@ describe('a walk', () => {
 })
 
 describe('a step out of the boundary', () => {
-  it('is shown, but no path leads there', async () => {
+  it('is listed but cannot be taken', async () => {
     const session = sessionOf(counter)
     const { possible } = (await asked(session, 'choices', { path: [0, 0, 0, 0] })) as ChoicesAnswer
     expect(possible).toMatchObject([{ choice: 0, isOutside: true, step: { changes: [{ path: 'x', before: '3', after: '4' }] } }])
@@ -259,7 +259,7 @@ describe('a step out of the boundary', () => {
 })
 
 describe('a saved path', () => {
-  it('is a trace of the property that is violated at its end, which replay finds again', async () => {
+  it('is a replayable counterexample if its last state violates a property', async () => {
     const [violation] = check(raft, { bugs: ['vote-not-persisted'] }).violations
     const session = sessionOf(raft, { bugs: ['vote-not-persisted'] })
     const path = session.walker.continued([0], violation?.trace.steps ?? [])
@@ -270,7 +270,7 @@ describe('a saved path', () => {
     expect(replay(raft, trace).finding?.property).toBe('electionSafety')
   })
 
-  it('is kept where the session keeps traces, and names no file of a model by itself', async () => {
+  it('is passed to the save callback and has no model file', async () => {
     const kept: TraceDocument[] = []
     const save = (trace: TraceDocument): string => `trace-${kept.push(trace)}.json`
     const { text, file } = await asked(new ExplorerSession(program(counter), { save }), 'trace', { path: [0, 0] })
@@ -280,7 +280,7 @@ describe('a saved path', () => {
     expect(await asked(sessionOf(counter), 'trace', { path: [0] })).toMatchObject({ file: null })
   })
 
-  it('is a path that claims nothing where nothing is violated', async () => {
+  it('has kind path if nothing is violated', async () => {
     const session = sessionOf(raft)
     const { path } = (await asked(session, 'walk', { path: [0], steps: 12, seed: 3 })) as WalkAnswer
     const trace = readTrace(((await asked(session, 'trace', { path })) as TraceAnswer).text, 'trace.json')
@@ -289,7 +289,7 @@ describe('a saved path', () => {
   })
 })
 
-describe('a path that comes back to a state', () => {
+describe('a path that ends in a loop', () => {
   const spinning: Model = defineModel({
     name: 'spinning',
     about: 'It turns until it stops',
@@ -315,7 +315,7 @@ describe('a path that comes back to a state', () => {
     return (await asked(session, 'choices', { path })).lasso
   }
 
-  it('says after which step it was there, and which property that violates forever, as a check says', async () => {
+  it('reports the same loop and liveness violation as the checker', async () => {
     const checked = check(peterson, { bugs: ['after-you'], properties: ['process0GetsIn'] }).violations[0]?.trace as TraceDocument
     const session = sessionOf(peterson, { bugs: ['after-you'] })
     const path = session.walker.continued([0], checked.steps)
@@ -333,7 +333,7 @@ describe('a path that comes back to a state', () => {
     expect(replay(peterson, trace).finding).toMatchObject({ property: 'process0GetsIn', message: checked.message })
   })
 
-  it('that violates nothing is saved as a path that claims no more than to come back', async () => {
+  it('is saved with kind path if it violates nothing', async () => {
     const session = sessionOf(tokenRing)
     const round = [0, 1, 2].map((i) => ({ action: 'pass', args: [i] }))
     const path = session.walker.continued([0], round)
@@ -345,7 +345,7 @@ describe('a path that comes back to a state', () => {
     expect(replay(tokenRing, trace).finding).toBeNull()
   })
 
-  it('passes over a fair action, and says which', async () => {
+  it('names the fair action that it never takes', async () => {
     const unfair = defineModel({
       name: 'unfair',
       about: 'It may be flipped forever, were it not for the end',
@@ -378,7 +378,7 @@ describe('a path that comes back to a state', () => {
     expect(replay(unfair, trace).states).toHaveLength(3)
   })
 
-  it('stays where nothing can happen any more, if that violates a property', async () => {
+  it('includes stuttering in a terminal state if that violates a property', async () => {
     const session = sessionOf(spinning)
     const path = session.walker.continued([0], [{ action: 'stop', args: [] }])
     expect(await lassoAt(session, path)).toEqual({
@@ -391,13 +391,13 @@ describe('a path that comes back to a state', () => {
     expect(await lassoAt(sessionOf(counter), [0])).toBeNull()
   })
 
-  it('is saved as a lasso only with a loop that closes', async () => {
+  it('cannot be saved with a loop index whose state differs from the last', async () => {
     await expect(asked(sessionOf(spinning), 'trace', { path: [0, 0], loop: 0 })).rejects.toThrow(
       'the last state of the path differs from the state after step 0',
     )
   })
 
-  it('is found on every walk that comes back, at the latest time that it was there, and replay takes it', async () => {
+  it('is detected at the latest earlier visit on random walks and replays as a lasso', async () => {
     let found = 0
     await fc.assert(
       fc.asyncProperty(randomModel, fc.integer(), fc.integer({ min: 1, max: 12 }), async (model, seed, steps) => {

@@ -17,8 +17,8 @@ function explored({ views }: ReportDocument): ExplorationView {
   return view
 }
 
-describe('what a check has explored', () => {
-  it('is the whole graph of a small space, as many states and steps as the engine counts', () => {
+describe('the exploration view', () => {
+  it("contains the whole graph of a small state space, matching the engine's counts", () => {
     const options = { constants: { resourceManagers: 3 } }
     const { graph, levels } = explored(reportOf(twoPhaseCommit, options))
     const { distinct, levels: counted } = check(twoPhaseCommit, options)
@@ -28,7 +28,7 @@ describe('what a check has explored', () => {
     for (const [depth, count] of counted.entries()) expect(graph?.nodes.filter((node) => node.depth === depth)).toHaveLength(count)
   })
 
-  it('is the part around the counterexample where the space is large or has not been seen whole', () => {
+  it('contains only the neighbourhood of the counterexample in a large state space', () => {
     const report = reportOf(raft, { bugs: ['commit-on-half'] })
     const { graph } = explored(report)
     const [trace] = report.views
@@ -37,7 +37,7 @@ describe('what a check has explored', () => {
     expect(graph?.nodes.filter(({ isBad }) => isBad).length).toBeGreaterThan(0)
   })
 
-  it('has no graph where nothing was found in a large space, and says that it is not certain where a limit was reached', () => {
+  it('has no graph and is inconclusive when a large search hits its limit', () => {
     const report = reportOf(raft, { maxStates: 5000 })
     expect(explored(report).graph).toBeNull()
     expect(report.header).toMatchObject({ tone: 'unsure', sentence: expect.stringContaining('inconclusive') })
@@ -51,7 +51,7 @@ describe.skipIf(browserProgram === null)(`the view of it${browserProgram === nul
   })
   afterAll(() => browser.close())
 
-  it('is looked around in by mouse, buttons and keys, and walked from state to state', async () => {
+  it('pans and zooms by mouse, buttons and keys, and follows steps between states', async () => {
     const { page, requests, errors, close } = await openHtml(browser, reportHtml(reportOf(peterson, { bugs: ['after-you'] })))
     const tab = page.getByRole('tab', { name: 'Exploration' })
     await page.getByRole('tab', { name: 'Trace' }).focus()
@@ -59,7 +59,7 @@ describe.skipIf(browserProgram === null)(`the view of it${browserProgram === nul
     await expect.poll(() => tab.getAttribute('aria-selected')).toBe('true')
     expect(await seriousFaults(page)).toEqual([])
     const states = page.locator('.states')
-    // Only now is it known how wide the picture may be.
+    // Start from the view of the whole graph.
     await page.getByRole('button', { name: 'show all' }).click()
     const whole = await states.getAttribute('viewBox')
     const changes = async (act: () => Promise<unknown>): Promise<void> => {

@@ -31,7 +31,7 @@ describe.skipIf(browserProgram === null)(`the view of a history${browserProgram 
   const details = (page: Page) => page.getByRole('region', { name: 'operation', exact: true })
   const chosen = (page: Page): Promise<string | null> => details(page).locator('h2').textContent()
 
-  it('opens with what happened, the states over time, the order, and the gap that makes the read impossible', async () => {
+  it('shows the headline, states, order and real-time gap of a stale read', async () => {
     await opened(staleRead(), async (page) => {
       await expect.poll(() => page.locator('h1').textContent()).toBe('✗ the read by process 3 returned 1, when only 3 was possible')
       expect(await page.title()).toBe('✗ the read by process 3 returned 1, when only 3 was possible · stale-read.edn')
@@ -51,7 +51,7 @@ describe.skipIf(browserProgram === null)(`the view of a history${browserProgram 
         .poll(() => page.locator('.legend').first().textContent())
         .toContain('write 3 had returned 2 ms before read → 1 was called')
       await expect.poll(() => details(page).textContent()).toMatch(/cannot be placed.*returned1possible3/)
-      // All of it is in sight: there is nothing to zoom to.
+      // The whole timeline fits, so there are no zoom buttons.
       await expect.poll(() => page.getByRole('button', { name: 'zoom in' }).count()).toBe(0)
       expect(await seriousFaults(page)).toEqual([])
       await page.emulateMedia({ colorScheme: 'dark' })
@@ -59,7 +59,7 @@ describe.skipIf(browserProgram === null)(`the view of a history${browserProgram 
     })
   })
 
-  it('goes from operation to operation by keys and buttons, and says where it is in the URL', async () => {
+  it('selects operations by keys and buttons and stores the selection in the URL', async () => {
     await opened(staleRead(), async (page) => {
       const at: (string | null)[] = []
       for (const key of ['Home', 'ArrowRight', 'ArrowDown', 'ArrowDown', 'ArrowUp', 'End', 'ArrowLeft', 'v', 'k', 'k', 'j', 'm', 'm']) {
@@ -106,7 +106,7 @@ describe.skipIf(browserProgram === null)(`the view of a history${browserProgram 
     )
   })
 
-  it('shows what the mouse is on, and chooses what is clicked', async () => {
+  it('shows details on hover and selects on click', async () => {
     await opened(staleRead(), async (page) => {
       const bars = page.locator('.bars .inside')
       const box = await bars.first().boundingBox()
@@ -123,7 +123,7 @@ describe.skipIf(browserProgram === null)(`the view of a history${browserProgram 
     })
   })
 
-  it('zooms by buttons and keys, and keeps what is in the middle', async () => {
+  it('zooms by buttons and keys, keeping the centre fixed', async () => {
     await opened(
       syntheticHistory(300),
       async (page) => {
@@ -153,7 +153,7 @@ describe.skipIf(browserProgram === null)(`the view of a history${browserProgram 
     )
   })
 
-  it('shows one key at a time, and another one where it is chosen', async () => {
+  it('shows one key at a time and switches with the selector', async () => {
     await opened(syntheticHistory(20, 'write', 'first'), async (page) => {
       await expect.poll(() => chosen(page)).toBe('write 19')
       await page.getByRole('combobox', { name: 'key' }).selectOption('1')
@@ -164,7 +164,7 @@ describe.skipIf(browserProgram === null)(`the view of a history${browserProgram 
     })
   })
 
-  it.runIf(isThorough)('draws of 20,000 operations those in sight, and says so', async () => {
+  it.runIf(isThorough)('renders only the visible bars of 20,000 operations, with a note', async () => {
     await opened(syntheticHistory(20_000), async (page) => {
       await expect.poll(() => page.getByText('Only what is in sight is drawn').count()).toBe(1)
       await expect.poll(() => chosen(page)).toBe('write 1 19999')
@@ -175,7 +175,7 @@ describe.skipIf(browserProgram === null)(`the view of a history${browserProgram 
       for (let i = 0; i < 40; i++) await page.keyboard.press('ArrowRight')
       await expect.poll(() => chosen(page)).toBe('write 1 40')
       await page.keyboard.press('0')
-      // All of them, as what they cover together.
+      // Zoomed out, the bars are merged into a single path.
       const crowd = page.locator('.bars .many')
       await expect.poll(() => crowd.evaluate((path) => path.getAttribute('d')?.match(/M/g)?.length ?? 0)).toBeGreaterThan(9)
       await expect
@@ -185,7 +185,7 @@ describe.skipIf(browserProgram === null)(`the view of a history${browserProgram 
     })
   })
 
-  it('shows hostile text as text, in the dark and in print, too', async () => {
+  it('escapes markup, is accessible in the dark theme and hides controls in print', async () => {
     await opened(syntheticHistory(60, hostile, hostile), async (page) => {
       await expect.poll(() => page.locator('img').count()).toBe(0)
       await expect.poll(() => page.locator('.oracle bdi').textContent()).toBe(hostile)

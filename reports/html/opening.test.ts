@@ -10,7 +10,7 @@ function openingOf(model: Model, options: Parameters<typeof check>[1] = {}): Ope
   return checkReport(check(model, options), program(model, options), 'counterpoint check').header.opening
 }
 
-/** A number grows to 1, which breaks a property that says why, or does not. */
+/** A counter that violates its invariant on reaching 1, with the message `why` unless that is false. */
 function growing(why: string | false): Model {
   return defineModel({
     name: 'growing',
@@ -29,8 +29,8 @@ function growing(why: string | false): Model {
   })
 }
 
-describe('the opening of a report', () => {
-  it('says what happened, then the rule, then what the bug does', () => {
+describe('the summary of a report', () => {
+  it("contains the outcome, the violated property and the bug's description", () => {
     expect(openingOf(raft, { bugs: ['vote-not-persisted'] })).toMatchObject({
       what: 'counterexample',
       bugs: ['vote-not-persisted'],
@@ -42,12 +42,12 @@ describe('the opening of a report', () => {
     })
   })
 
-  it('names the property where nothing says what is wrong here', () => {
+  it("uses the property's name as the headline if it returns no message", () => {
     expect(openingOf(growing('it is 1'))).toMatchObject({ headline: 'it is 1', rule: { name: 'zero', text: 'is violated: it stays 0' } })
     expect(openingOf(growing(false))).toMatchObject({ headline: 'zero is violated', rule: { name: null, text: 'it stays 0' } })
   })
 
-  it('says of a lasso what repeats forever', () => {
+  it('names the repeating steps of a lasso', () => {
     expect(openingOf(peterson, { bugs: ['after-you'] })).toMatchObject({
       headline: 'triggered after step 1, never satisfied afterwards: steps 5 to 6 repeat forever',
       rule: { name: 'process0GetsIn' },
@@ -55,7 +55,7 @@ describe('the opening of a report', () => {
     })
   })
 
-  it('says of a check without a violation how much was checked', () => {
+  it('describes the outcome of a check that has no trace', () => {
     expect(openingOf(twoPhaseCommit, { constants: { resourceManagers: 3 } })).toMatchObject({
       what: 'check',
       headline: 'holds with 3 resource managers, in all 288 states',
@@ -71,7 +71,7 @@ describe('the opening of a report', () => {
     expect(openingOf(twoPhaseCommit, { maxStates: 10 })?.headline).toMatch(/^no violation in the \d+ states explored$/)
   })
 
-  it('says of a trace that its model no longer violates that it is so, and begins at its beginning', () => {
+  it('opens at step 0 if the trace no longer violates its property', () => {
     const [violation] = check(growing('it is 1')).violations
     if (violation === undefined) throw new Error('there is no violation')
     const replayed = { ...replay(growing('it is 1'), violation.trace), finding: null }

@@ -35,7 +35,7 @@ describe.skipIf(browserProgram === null)(`saved pictures${browserProgram === nul
   }
   const button = (page: Page, name: 'SVG' | 'PNG', nth = 0): Locator => page.getByRole('button', { name, exact: true }).nth(nth)
 
-  /** Opens a saved picture alone, and counts what it draws. */
+  /** Opens an exported SVG by itself and checks its title and element counts. */
   async function alone(svg: string, counts: Readonly<Record<string, number>>, title: string): Promise<void> {
     expect(svg).not.toMatch(/var\(|light-dark|url\((?!#)/)
     const { page, requests, errors, close } = await openSvg(browser, svg)
@@ -44,7 +44,7 @@ describe.skipIf(browserProgram === null)(`saved pictures${browserProgram === nul
     await expect.poll(() => page.locator('.picture-title').first().isVisible()).toBe(true)
     for (const [selector, count] of Object.entries(counts))
       expect([selector, await page.locator(selector).count()]).toEqual([selector, count])
-    // No text is cut off at a side.
+    // No text may be clipped at the sides.
     const { box, outside } = await page.locator(':root').evaluate((root) => {
       const { width } = root.getBoundingClientRect()
       const texts = [...root.querySelectorAll('text')].map((text) => text.getBoundingClientRect())
@@ -60,7 +60,7 @@ describe.skipIf(browserProgram === null)(`saved pictures${browserProgram === nul
     return [png.readUInt32BE(16), png.readUInt32BE(20)]
   }
 
-  it('of a trace have every step, also those that stand together on the page', async () => {
+  it('of a trace contain every step, including collapsed ones', async () => {
     const document = checked(raft, 'commit-on-half')
     const { steps, messages } = document.views[0] as TraceView
     await opened(document, async (page) => {
@@ -72,7 +72,7 @@ describe.skipIf(browserProgram === null)(`saved pictures${browserProgram === nul
     })
   })
 
-  it('of a lasso have its arrow back', async () => {
+  it('of a lasso contain the back arrow', async () => {
     await opened(checked(peterson, 'after-you'), async (page) => {
       const svg = (await savedBy(page, button(page, 'SVG'))).toString()
       expect(svg).toContain('back to the state after step 4, forever')
@@ -80,7 +80,7 @@ describe.skipIf(browserProgram === null)(`saved pictures${browserProgram === nul
     })
   })
 
-  it('of a history have every operation with its label, and the order', async () => {
+  it('of a history contain every labelled operation and the order', async () => {
     await opened(staleRead(), async (page) => {
       const svg = (await savedBy(page, button(page, 'SVG'))).toString()
       const title = `stale-read.edn: ${(await page.locator('.rule bdi').textContent()) ?? ''}`
@@ -90,7 +90,7 @@ describe.skipIf(browserProgram === null)(`saved pictures${browserProgram === nul
     })
   })
 
-  it('of transactions are of the cycle, and of all of them in time', async () => {
+  it('of transactions contain the cycle and the timeline', async () => {
     await opened(writeSkew(), async (page) => {
       await page.keyboard.press('j')
       await expect.poll(() => page.locator('.cycle .chosen').count()).toBeGreaterThan(0)
@@ -103,7 +103,7 @@ describe.skipIf(browserProgram === null)(`saved pictures${browserProgram === nul
     })
   })
 
-  it('of explored states have all of them, however near one has looked', async () => {
+  it('of a state graph contain every state, regardless of zoom', async () => {
     const document = checked(peterson, 'after-you')
     await opened(
       document,
@@ -125,7 +125,7 @@ describe.skipIf(browserProgram === null)(`saved pictures${browserProgram === nul
     )
   })
 
-  it('have the colours of the dark where the page is dark', async () => {
+  it('use dark colours when the page does', async () => {
     await opened(staleRead(), async (page) => {
       const light = (await savedBy(page, button(page, 'SVG'))).toString()
       await page.emulateMedia({ colorScheme: 'dark' })
@@ -135,7 +135,7 @@ describe.skipIf(browserProgram === null)(`saved pictures${browserProgram === nul
     })
   })
 
-  it('hold hostile text as text', async () => {
+  it('escape markup in text', async () => {
     for (const document of [syntheticTrace(60, hostile), syntheticHistory(60, hostile, hostile), syntheticTransactions(60, hostile)])
       await opened(document, async (page) => {
         for (let nth = 0; nth < (await page.getByRole('button', { name: 'SVG', exact: true }).count()); nth++) {
@@ -148,7 +148,7 @@ describe.skipIf(browserProgram === null)(`saved pictures${browserProgram === nul
       })
   })
 
-  it.runIf(isThorough)('of 8,000 operations: all as SVG, those around the chosen one as PNG, and the page says so', async () => {
+  it.runIf(isThorough)('of 8,000 operations are complete as SVG and cropped around the selection as PNG', async () => {
     await opened(
       syntheticHistory(8000, 'write'),
       async (page) => {
@@ -163,7 +163,7 @@ describe.skipIf(browserProgram === null)(`saved pictures${browserProgram === nul
     )
   })
 
-  it.runIf(isThorough)('of 1,500 steps: all as SVG, those around the one that is looked at as PNG, and the page says so', async () => {
+  it.runIf(isThorough)('of 1,500 steps are complete as SVG and cropped around the selection as PNG', async () => {
     await opened(
       syntheticTrace(1500),
       async (page) => {

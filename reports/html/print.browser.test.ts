@@ -12,7 +12,7 @@ import { browserProgram, browserRemedy, openHtml, startBrowser } from './testing
 import { hostile, syntheticHistory, syntheticTrace, syntheticTransactions } from './testing/synthetic.ts'
 import { verdictReport } from './verdict-report.ts'
 
-/** What is between the margins of a page of A4, in pixels. */
+/** The printable area of an A4 page, in pixels. */
 const paper = { width: 703, height: 1031 }
 
 describe.skipIf(browserProgram === null)(`reports on paper${browserProgram === null ? ` (skipped: ${browserRemedy})` : ''}`, () => {
@@ -22,17 +22,17 @@ describe.skipIf(browserProgram === null)(`reports on paper${browserProgram === n
   })
   afterAll(() => browser.close())
 
-  /** Opens a report as it is on paper, and comes back to the screen. */
+  /** Runs `use` under print emulation, then checks colours, overflow and the return to screen media. */
   async function printed(document: ReportDocument, use: (page: Page) => Promise<void>, hash = ''): Promise<void> {
     const { page, requests, errors, close } = await openHtml(browser, reportHtml(document), hash)
     await page.setViewportSize(paper)
     await page.emulateMedia({ media: 'print', colorScheme: 'dark' })
     await use(page)
-    // Paper is white, whatever the screen is.
+    // Printing uses the light theme even if the screen is dark.
     expect(await page.locator('body').evaluate((body) => body.ownerDocument.defaultView?.getComputedStyle(body).color)).toBe(
       'rgb(27, 31, 36)',
     )
-    // Nothing is wider than the paper, and no text is beyond its edge.
+    // Nothing may overflow the page's width.
     expect(await page.locator(':root').evaluate(({ scrollWidth }) => scrollWidth)).toBeLessThanOrEqual(paper.width)
     const beyond = await page
       .locator('body')
@@ -49,7 +49,7 @@ describe.skipIf(browserProgram === null)(`reports on paper${browserProgram === n
     expect({ requests, errors }).toEqual({ requests: [], errors: [] })
     await close()
   }
-  /** How many pages the browser prints, of which it hears by itself. */
+  /** Prints to PDF without media emulation, so that real print events fire, and returns the page count. */
   async function pages(page: Page): Promise<number> {
     await page.emulateMedia({ media: null })
     const pdf = (await page.pdf({ preferCSSPageSize: true, format: 'A4' })).toString('latin1')
@@ -57,7 +57,7 @@ describe.skipIf(browserProgram === null)(`reports on paper${browserProgram === n
     return pdf.match(/\/Type \/Page\b(?!s)/g)?.length ?? 0
   }
 
-  it('have every step of a trace, in as many pages as it takes, with the names of the lanes at the head of each', async () => {
+  it('contain every step of a trace and repeat the lane names on each page', async () => {
     await printed(syntheticTrace(400), async (page) => {
       await expect.poll(() => page.locator('.printed .row').count()).toBe(401)
       await expect.poll(() => page.locator('.diagram-place').isVisible()).toBe(false)
@@ -71,7 +71,7 @@ describe.skipIf(browserProgram === null)(`reports on paper${browserProgram === n
     })
   })
 
-  it.runIf(isThorough)('have 2,000 rows of a longer trace, around the step that is looked at, and say so', async () => {
+  it.runIf(isThorough)('contain 2,000 rows around the selected step of a longer trace, with a note', async () => {
     await printed(
       syntheticTrace(2600),
       async (page) => {
@@ -84,7 +84,7 @@ describe.skipIf(browserProgram === null)(`reports on paper${browserProgram === n
     )
   })
 
-  it('make wide traces small enough, and keep what buttons say', async () => {
+  it('scale wide traces to the page and keep the text of tree buttons', async () => {
     const { header, views } = syntheticTrace(30)
     const [view] = views
     if (view?.kind !== 'trace') throw new Error('it is a trace')
@@ -103,7 +103,7 @@ describe.skipIf(browserProgram === null)(`reports on paper${browserProgram === n
     )
   })
 
-  it('have every operation of a history, with the order, each label whole at least once', async () => {
+  it('contain every operation of a history with its full label and position in the order', async () => {
     await printed(syntheticHistory(300, 'write', 'key'), async (page) => {
       await expect.poll(async () => new Set(await page.locator('.printed .label').allTextContents()).size).toBeGreaterThan(0)
       const labels = new Set(await page.locator('.printed .label').allTextContents())
@@ -116,20 +116,20 @@ describe.skipIf(browserProgram === null)(`reports on paper${browserProgram === n
     })
   })
 
-  it.runIf(isThorough)('have 2,000 operations of a larger history, around the chosen one, and say so', async () => {
+  it.runIf(isThorough)('contain 2,000 operations around the selection of a larger history, with a note', async () => {
     await printed(
       syntheticHistory(6000, 'w'),
       async (page) => {
         await expect.poll(() => page.locator('.history').textContent()).toContain('Of 6,000 operations, 2,001 to 4,000 are on this paper')
         await expect.poll(() => page.locator('.printed .bar.chosen').count()).toBeGreaterThan(0)
-        // Times are those of the whole: operation 2,000 is called after 2 ms.
+        // Times are relative to the whole history, in which operation 2,000 is called at 2 ms.
         await expect.poll(() => page.locator('.printed .axis').nth(2).textContent()).toBe('2 ms')
       },
       '#view=0&operation=3000',
     )
   })
 
-  it('have the cycle of transactions with its dependencies, and all of them in time', async () => {
+  it('contain the proof, cycle and timeline of transactions', async () => {
     const example = resolve(import.meta.dirname, '../../examples/write-skew.edn')
     await printed(verdictReport(verifyTransactionsFile(example, { file: 'write-skew.edn' }), 'counterpoint'), async (page) => {
       await expect.poll(() => page.locator('.proof li').first().innerText()).toContain('T1 before T2')
@@ -141,7 +141,7 @@ describe.skipIf(browserProgram === null)(`reports on paper${browserProgram === n
     })
   })
 
-  it('have the whole graph of states, however near one has looked', async () => {
+  it('contain the whole state graph, regardless of zoom', async () => {
     const options = { bugs: ['after-you'] }
     await printed(
       checkReport(check(peterson, options), program(peterson, options), 'counterpoint check'),

@@ -5,7 +5,7 @@ import { reportHtml } from './report.ts'
 import { browserProgram, browserRemedy, openHtml, seriousFaults, startBrowser } from './testing/browser.ts'
 import { hostile, syntheticTrace } from './testing/synthetic.ts'
 
-/** Three steps, of which the system takes the second otherwise, before the trace itself. */
+/** A report with a replay tab that diverges at the second of three steps, followed by the trace tab. */
 function replayed(text: string): ReportDocument {
   const { header, views } = syntheticTrace(3)
   const row = (of: number, real: string | null, isAllowed = true) => ({ of, text, model: `${text} ${of}`, real, isAllowed })
@@ -25,7 +25,7 @@ describe.skipIf(browserProgram === null)(`the view of a replay${browserProgram =
   })
   afterAll(() => browser.close())
 
-  it('shows model and system of each step, also on a phone, and leads to the step in the trace', async () => {
+  it('compares model and system per step, fits a phone and links to the trace', async () => {
     for (const text of ['write', hostile]) {
       const { page, requests, errors, close } = await openHtml(browser, reportHtml(replayed(text)))
       await expect.poll(() => page.locator('.differs').innerText()).toContain('first difference: other')

@@ -11,7 +11,7 @@ function headerOf(run: Pick<RecordedRun, 'verdict' | 'reason' | 'at' | 'rows'>):
   return replayHeader(header, opening, { target: 'a system', scenario: 's', seconds: 1, ...run })
 }
 
-describe('the first lines of a replay', () => {
+describe('the summary of a replay', () => {
   it.each<[string, string, RecordedRun['verdict'], string, number | null, RecordedRow[]]>([
     [
       'step 2: error; the model allows ok',
@@ -31,10 +31,10 @@ describe('the first lines of a replay', () => {
     ],
     ['two lead', 'Reproduced: all 2 steps were taken', 'reproduced', 'two lead', null, [row(1, 'ok'), row(2, 'ok')]],
     ['no server', 'Inconclusive: 0 of 1 steps were taken', 'inconclusive', 'no server', null, [row(1, null)]],
-  ])('say what the system did, and how far it came: %s', (headline, rule, verdict, reason, at, rows) => {
+  ])('gives the outcome and the number of steps taken: %s', (headline, rule, verdict, reason, at, rows) => {
     const { title, opening: first } = headerOf({ verdict, reason, at, rows })
     expect([title, first?.headline, `${first?.rule?.name} ${first?.rule?.text}`]).toEqual(['raft on a system', headline, rule])
-    // What the bug of the model does says nothing of the system.
+    // The model's bug descriptions do not apply to the real system.
     expect(first?.about).toEqual([])
   })
 })

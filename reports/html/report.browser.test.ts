@@ -14,17 +14,17 @@ const document = (): ReportDocument => {
   return traceReport(replay(raft, violation.trace), { command: 'counterpoint check raft --bug vote-not-persisted' })
 }
 
-/** Text that would do something, were it taken for markup. */
+/** Text that would run a script if it were parsed as markup. */
 const hostile =
   '</script><script>document.title="taken"</script><img src=x onerror=document.title="taken"> \u202egnirts\u202c 👩‍💻 "quotes" \u2028 &amp;'
 
 describe('a report', () => {
-  it('is one file of under 150 kB beside its data', () => {
+  it('is under 150 kB, excluding its data', () => {
     const whole = document()
     expect(reportHtml(whole).length - JSON.stringify(whole).length).toBeLessThan(150_000)
   })
 
-  it('says of which states a verdict is', () => {
+  it('states that a verdict is limited to the boundary and escapes model messages', () => {
     const counting = (max: number) =>
       defineModel({
         name: 'counting',
@@ -46,12 +46,12 @@ describe('a report', () => {
     const reportOf = (max: number): ReportDocument =>
       checkReport(check(counting(max)), program(counting(max)), 'counterpoint check ./counting.ts')
     expect(reportOf(2).header.sentence).toMatch(/^counting holds: .*, in every state within the boundary$/)
-    // What a model says cannot turn round what stands beside it.
+    // Bidirectional overrides in a model's message are escaped.
     expect(reportOf(3).views).toMatchObject([{ kind: 'trace', properties: [{ message: 'it is \\u{202e}3 by now' }] }, {}])
   })
 })
 
-/** Its sentence turns round what follows, unless it is isolated. */
+/** A report whose property description contains a right-to-left override. */
 const turned = (): ReportDocument => {
   const model = defineModel({
     name: 'turned',
@@ -70,7 +70,7 @@ const turned = (): ReportDocument => {
 }
 
 describe.skipIf(browserProgram === null)(`a report in a browser${browserProgram === null ? ` (skipped: ${browserRemedy})` : ''}`, () => {
-  it('shows characters that turn round what follows, and does not obey them', async () => {
+  it('escapes bidirectional override characters', async () => {
     const browser = await startBrowser()
     try {
       const { page, close } = await openHtml(browser, reportHtml(turned()))
@@ -82,7 +82,7 @@ describe.skipIf(browserProgram === null)(`a report in a browser${browserProgram 
     }
   })
 
-  it('shows its verdict, asks the network for nothing, complains about nothing, and has no serious fault of accessibility', async () => {
+  it('shows its verdict with no network requests, console errors or serious accessibility violations', async () => {
     const browser = await startBrowser()
     try {
       const { page, requests, errors, close } = await openHtml(browser, reportHtml(document()))
@@ -101,7 +101,7 @@ describe.skipIf(browserProgram === null)(`a report in a browser${browserProgram 
     }
   })
 
-  it('shows hostile text as text', async () => {
+  it('escapes markup in the header', async () => {
     const browser = await startBrowser()
     try {
       const { header, views } = document()

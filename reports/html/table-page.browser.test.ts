@@ -34,10 +34,10 @@ describe.skipIf(browserProgram === null)(`the page of a table${browserProgram ==
   })
   afterAll(() => browser.close())
 
-  it('opens the trace of a word, and leads back to the word, by mouse and keyboard, also on a phone', async () => {
+  it("opens a cell's trace and returns to the cell, by mouse and keyboard, at phone width", async () => {
     for (const text of ['stores', hostile]) {
       const { page, requests, errors, close } = await openHtml(browser, pageHtml(text, 'table', tableOf(text)))
-      // Three columns and two rows: what there is less of stands side by side.
+      // The table is transposed, so its two rows become the columns.
       await expect.poll(() => page.locator('.words thead th').count()).toBe(2)
       expect(await page.locator('.words a').allInnerTexts()).toEqual(['lost'])
       expect(await page.locator('.warning bdi').allTextContents()).toEqual([text])
@@ -50,7 +50,7 @@ describe.skipIf(browserProgram === null)(`the page of a table${browserProgram ==
       await page.getByRole('link', { name: 'lost' }).click()
       await expect.poll(() => page.locator('output').innerText()).toBe('3 of 3')
       expect(await seriousFaults(page)).toEqual([])
-      // A step of the trace has a link of its own, under that of the word.
+      // The URL records both the cell and the step.
       await page.keyboard.press('ArrowLeft')
       await expect.poll(() => page.url()).toMatch(/#view=0&step=2&cell=5$/)
       await page.reload()

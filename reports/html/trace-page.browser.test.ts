@@ -40,7 +40,7 @@ describe.skipIf(browserProgram === null)(`the view of a trace${browserProgram ==
   }
   const step = (page: Page): Promise<string | null> => page.locator('output').textContent()
 
-  it('goes on through the steps while the browser refuses to change the URL, which follows later', async () => {
+  it('keeps stepping while the browser rejects URL changes and updates the URL later', async () => {
     await opened(reportOf(raft, 'commit-earlier-term'), async (page) => {
       await page.locator('output').waitFor()
       const allow = await refuseHistory(page)
@@ -52,7 +52,7 @@ describe.skipIf(browserProgram === null)(`the view of a trace${browserProgram ==
     })
   })
 
-  it('opens at the violation, and goes through the steps by keys, buttons, the slider and the diagram', async () => {
+  it('opens at the violation and steps by keys, buttons, slider and diagram', async () => {
     const document = reportOf(raft, 'commit-earlier-term')
     const last = (document.views[0] as TraceView).steps.length
     await opened(document, async (page) => {
@@ -89,7 +89,7 @@ describe.skipIf(browserProgram === null)(`the view of a trace${browserProgram ==
     })
   })
 
-  it('starts where the URL says', async () => {
+  it('opens at the step in the URL and ignores invalid parameters', async () => {
     await opened(reportOf(raft, 'commit-on-half'), async (page) => expect.poll(() => step(page)).toMatch(/^3 of /), '#view=0&step=3')
     await opened(
       reportOf(raft, 'commit-on-half'),
@@ -98,7 +98,7 @@ describe.skipIf(browserProgram === null)(`the view of a trace${browserProgram ==
     )
   })
 
-  it('shows what a step changed, folds the rest, watches parts, and compares two states', async () => {
+  it('expands changed values, pins watched ones and compares two states', async () => {
     await opened(
       reportOf(raft, 'commit-on-half'),
       async (page) => {
@@ -128,7 +128,7 @@ describe.skipIf(browserProgram === null)(`the view of a trace${browserProgram ==
     )
   })
 
-  it('draws a lasso as an arrow back, and says what is wrong with it', async () => {
+  it("draws a lasso's back arrow and describes its violation", async () => {
     await opened(reportOf(peterson, 'after-you'), async (page) => {
       await expect.poll(() => page.locator('.lasso path').count()).toBe(1)
       await expect.poll(() => page.locator('text.lasso').textContent()).toContain('back to the state after step 4, forever')
@@ -140,7 +140,7 @@ describe.skipIf(browserProgram === null)(`the view of a trace${browserProgram ==
     })
   })
 
-  it('says in the step and below why a property is violated, and marks it in the diagram', async () => {
+  it('shows a violation in the diagram, the step details and the property strip', async () => {
     const document = reportOf(raft, 'commit-on-half')
     const [strip] = (document.views[0] as TraceView).properties
     await opened(document, async (page) => {
@@ -154,7 +154,7 @@ describe.skipIf(browserProgram === null)(`the view of a trace${browserProgram ==
     })
   })
 
-  it('names the lanes of clients and nodes apart, and tells what they ask and answer at once', async () => {
+  it('names lanes by role and shows synchronous calls and replies', async () => {
     const document = reportOf(dynamo, 'last-message-wins')
     const { lanes, messages } = document.views[0] as TraceView
     expect(lanes.map(({ name }) => name)).toEqual(['node 0', 'node 1', 'client 0'])
@@ -173,7 +173,7 @@ describe.skipIf(browserProgram === null)(`the view of a trace${browserProgram ==
     })
   })
 
-  it('keeps the names of the lanes in sight, shows the environment, and calls messages by their names', async () => {
+  it('keeps lane names visible, adds an environment lane and refers to messages by name', async () => {
     const document = reportOf(chubby, 'no-sequencer-check')
     const { lanes, steps } = document.views[0] as TraceView
     expect(lanes.at(-1)).toEqual({ name: 'env', short: 'env', kind: 'environment', slots: [] })
@@ -193,7 +193,7 @@ describe.skipIf(browserProgram === null)(`the view of a trace${browserProgram ==
     })
   })
 
-  it('saves text for other tools', async () => {
+  it('exports Mermaid, ITF and trace files', async () => {
     await opened(reportOf(raft, 'commit-on-half'), async (page) => {
       const saved = (name: string): Promise<Buffer> => savedBy(page, page.getByRole('button', { name, exact: true }))
       expect((await saved('Mermaid')).toString()).toMatch(/^sequenceDiagram/)
@@ -202,7 +202,7 @@ describe.skipIf(browserProgram === null)(`the view of a trace${browserProgram ==
     })
   })
 
-  it('shows hostile text as text, in the dark and in print, too', async () => {
+  it('escapes markup, is accessible in the dark theme and hides controls in print', async () => {
     await opened(syntheticTrace(60, hostile), async (page) => {
       await expect.poll(() => page.locator('img').count()).toBe(0)
       await expect.poll(() => page.locator('.strip strong').first().textContent()).toBe(hostile)
@@ -213,13 +213,13 @@ describe.skipIf(browserProgram === null)(`the view of a trace${browserProgram ==
     })
   })
 
-  it('draws of 5,000 steps those in sight, and says so', async () => {
+  it('renders only the visible rows of 5,000 steps, with a note', async () => {
     await opened(syntheticTrace(5000), async (page) => {
       await expect.poll(() => page.getByText('Only what is near is drawn').count()).toBe(1)
       await expect.poll(() => page.locator('.row').count()).toBeLessThan(300)
       for (let i = 0; i < 20; i++) await page.keyboard.press('j')
       await page.keyboard.press('End')
-      // What is in sight follows the scrolling, a moment later.
+      // The rendered rows update shortly after the scroll.
       await expect.poll(() => page.locator('.row').last().textContent()).toContain('5000')
     })
   })

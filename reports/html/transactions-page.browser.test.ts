@@ -29,7 +29,7 @@ describe.skipIf(browserProgram === null)(`the view of transactions${browserProgr
   }
   const pressed = (page: Page): Promise<string[]> => page.locator('.proof button[aria-pressed="true"]').allTextContents()
 
-  it('opens with what happened, and an arrow from each read to the write that overwrote what it saw', async () => {
+  it('shows the headline of write skew and an arrow from each read to the conflicting write', async () => {
     await opened(writeSkew(), async (page) => {
       await expect.poll(() => page.locator('h1').textContent()).toBe('✗ write skew: each transaction read what the other one overwrote')
       await expect.poll(() => page.locator('.rule').textContent()).toContain('Not serializable: write-skew (A5B). T1 must come before T2')
@@ -57,12 +57,12 @@ describe.skipIf(browserProgram === null)(`the view of transactions${browserProgr
     })
   })
 
-  it('highlights a dependency with its operations, chosen in the list, in the graph, by keys or by the URL', async () => {
+  it('highlights a dependency selected in the list, in the graph, by key or by URL', async () => {
     await opened(writeSkew(), async (page) => {
       await expect.poll(() => page.locator('.cycle .chosen').count()).toBe(0)
       await page.getByRole('button', { name: /T1 before T2/ }).click()
       await expect.poll(() => page.url()).toContain('edge=0')
-      // Its first transaction is shown in time.
+      // The dependency's source transaction is selected in the timeline.
       await expect.poll(() => page.locator('.label.chosen').textContent()).toMatch(/^T1: /)
       await expect.poll(() => page.locator('.cycle .edge.chosen .line').count()).toBe(1)
       await expect.poll(() => page.locator('.bar.core').count()).toBe(2)
@@ -83,7 +83,7 @@ describe.skipIf(browserProgram === null)(`the view of transactions${browserProgr
     await opened(writeSkew(), async (page) => expect.poll(() => pressed(page)).toEqual([]), '#view=0&edge=99')
   })
 
-  it('goes from transaction to transaction in time by keys, buttons and mouse, and zooms', async () => {
+  it('selects transactions in the timeline by keys, buttons and mouse, and zooms', async () => {
     await opened(writeSkew(), async (page) => {
       const details = page.getByRole('region', { name: 'transaction', exact: true })
       for (const [key, at] of [
@@ -114,7 +114,7 @@ describe.skipIf(browserProgram === null)(`the view of transactions${browserProgr
     })
   })
 
-  it('shows hostile text of many transactions as text, under a tab for each level', async () => {
+  it('escapes markup and has a tab per level for 2,000 transactions', async () => {
     await opened(syntheticTransactions(2000, hostile), async (page) => {
       await expect.poll(() => page.getByRole('tab').allTextContents()).toEqual([hostile, `other ${hostile}`, 'Findings'])
       await expect.poll(() => page.locator('img').count()).toBe(0)

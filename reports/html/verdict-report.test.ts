@@ -43,14 +43,14 @@ function objectOf(report: ReportDocument): HistoryObject {
   return object
 }
 
-/** `write 1: null -> 1` */
+/** Formats each entry of an order, as in `1 write 1: null -> 1`. */
 function orderTexts({ order, operations }: HistoryObject): (string | undefined)[] {
   return (order?.places ?? []).map(
     ({ id, position, before, after }) => `${position} ${operations.find((one) => one.id === id)?.text}: ${before} -> ${after}`,
   )
 }
 
-describe('the first lines of a report', () => {
+describe('the summary of a history report', () => {
   it.each<[headline: string, rule: string, Parameters<typeof verifyFile>]>([
     [
       'the read by process 3 returned 1, when only 3 was possible',
@@ -69,21 +69,21 @@ describe('the first lines of a report', () => {
       'sequential, pram',
       [example('stale-read.edn'), { levels: ['sequential', 'pram'] }],
     ],
-  ])('say what happened, or how much was judged: %s', (headline, rule, options) => {
+  ])('describes the violation or the amount checked: %s', (headline, rule, options) => {
     const { opening } = reportOf(...options).header
     expect(opening?.headline).toBe(headline)
     expect([opening?.rule?.name ?? '', opening?.rule?.text].join(' ').trim()).toContain(rule)
     expect(opening?.what).toBe('history of 5 operations, checked as cas-register')
   })
 
-  it('never say that what nobody judged holds', () => {
+  it('does not present unchecked operations as passing', () => {
     const open = reportOf(file('only-calls.edn', [[0, 'invoke', 'read', 'nil']])).header
     expect([open.tone, open.opening?.headline]).toEqual(['unsure', 'unknown whether linearizable'])
     const nil = [...done(0, 'write', '1'), ...done(1, 'read', 'nil'), ...done(1, 'read', 'nil', '1')]
     expect(reportOf(file('nil.edn', nil)).header.opening?.about).toEqual(['Not judged: 1 read of nil, whose results are unknown.'])
   })
 
-  it('tell long results apart', () => {
+  it('keeps the differing parts when it shortens long results', () => {
     const [long, other] = [`"${'a'.repeat(99)}b${'c'.repeat(99)}"`, `"${'a'.repeat(99)}d${'c'.repeat(99)}"`]
     const events = [...done(0, 'write', long), ...done(0, 'write', other), ...done(1, 'read', 'nil', long)]
     const { headline = '' } = reportOf(file('long.edn', events)).header.opening ?? {}
@@ -91,7 +91,7 @@ describe('the first lines of a report', () => {
     expect(headline.length).toBeLessThan(200)
   })
 
-  it('claim no possible results that rest on an initial value which nobody has told', () => {
+  it('omits the allowed results if they depend on an assumed initial value', () => {
     const path = file('start.edn', [...done(0, 'read', 'nil', '7'), ...done(0, 'write', '1'), ...done(1, 'read', 'nil', '8')])
     expect(reportOf(path).header.opening?.headline).not.toContain('possible')
     expect(reportOf(path, { initial: 7 }).header.opening?.headline).toBe('the read by process 1 returned 8, when only 1 was possible')
@@ -99,13 +99,13 @@ describe('the first lines of a report', () => {
 })
 
 describe('the report of a history', () => {
-  it('escapes what would turn the sentence round', () => {
+  it('escapes bidirectional override characters', () => {
     const report = reportOf(file('turned.edn', [...done(0, 'write', '1'), ...done(1, 'read', 'nil', '"\u202egnirts"')]))
     expect(historyOf(report).sentence).toContain('"\\u{202e}gnirts"')
     expect(historyOf(report).sentence).not.toContain('\u202e')
   })
 
-  it('has the longest linearization with the states of the specification along it, and what cannot be placed after it', () => {
+  it('contains the longest linearization, its states and the failing operation', () => {
     const report = reportOf(example('stale-read.edn'))
     const object = objectOf(report)
     expect(report.header).toMatchObject({ tone: 'bad', sentence: 'not linearizable' })
@@ -118,7 +118,7 @@ describe('the report of a history', () => {
     expect(object.operations.find(({ text }) => text.startsWith('cas'))).toMatchObject({ return: null, isCore: false })
   })
 
-  it('has the whole order of one that holds, from the initial state of each key', () => {
+  it('contains the full order for each key if the history is linearizable', () => {
     const report = reportOf(
       file('queues.edn', [...done(0, 'enqueue', '[:a 1]'), ...done(1, 'enqueue', '[:b 2]'), ...done(0, 'dequeue', '[:a nil]', '[:a 1]')]),
       { spec: queue as unknown as Spec, independent: true },
@@ -130,7 +130,7 @@ describe('the report of a history', () => {
     ])
   })
 
-  it('begins with the key that fails, and tells of no order of the others', () => {
+  it('lists the failing key first and has no order for the others', () => {
     const events = [...done(0, 'write', '[:a 1]'), ...done(0, 'write', '[:b 1]'), ...done(1, 'read', '[:b nil]', '[:b 7]')]
     const { objects, notes } = historyOf(reportOf(file('keys.edn', events), { independent: true }))
     expect(objects.map(({ name, failing, order }) => [name, failing !== null, order !== null])).toEqual([
@@ -140,7 +140,7 @@ describe('the report of a history', () => {
     expect(notes.join(' ')).toContain('One of 2 keys fails')
   })
 
-  it('holds of a large history what is around the operation that fails, and says so', () => {
+  it('keeps the operations around the failure of a large history, with a note', () => {
     const many = Array.from({ length: 24_000 }, (_, i) => done(i % 3, 'write', String(i))).flat()
     const report = reportOf(file('many.edn', [...many, ...done(4, 'read', 'nil', '5')]))
     const { operations, failing, order } = objectOf(report)
@@ -148,12 +148,12 @@ describe('the report of a history', () => {
     expect(operations.map(({ id }) => id)).toContain(failing)
     expect(operations.filter(({ isCore }) => isCore).map(({ text }) => text)).toContain('write 5')
     expect(historyOf(report).notes.join(' ')).toContain('Of 24,001 operations 20,000 are in this page')
-    // Those that are not shown count, too.
+    // Positions count the omitted operations too.
     expect(order?.places.at(-1)?.position).toBe(order?.length)
     for (const { id, position, after } of order?.places ?? []) expect([position, after]).toEqual([id + 1, String(id)])
   })
 
-  it('holds of one that was judged while it was read what the violation takes, and says so', () => {
+  it("contains only the violation's operations if the history was streamed, with a note", () => {
     const report = reportOf(example('stale-read.edn'), { stream: true })
     expect(objectOf(report).operations.map(({ text }) => text)).toEqual(['write 1', 'write 3', 'read → 1'])
     expect(objectOf(report).order).toBeNull()
@@ -164,7 +164,7 @@ describe('the report of a history', () => {
     expect(historyOf(good)).toMatchObject({ objects: [], notes: [expect.stringContaining('nothing to draw')] })
   })
 
-  it('has long keys and values of transactions whole, beside short ones', () => {
+  it('contains both abbreviated and full keys and values of transactions', () => {
     const [key, value] = ['k'.repeat(200), 'v'.repeat(200)]
     const skew = (own: string): Event[] =>
       done(own === 'a' ? 1 : 2, 'txn', `[[:r "${key}a" nil] [:r "${key}b" nil] [:w "${key}${own}" "${value}${own}"]]`)
@@ -176,14 +176,14 @@ describe('the report of a history', () => {
     expect(first?.whole?.[2]).toBe(`write ${key}a ${value}a`)
   })
 
-  it('says that nothing was judged where nothing has completed', () => {
+  it('reports that nothing was checked if no operation completed', () => {
     const open = file('open.edn', [[0, 'invoke', 'read', 'nil']])
     expect(historyOf(reportOf(open)).sentence).toBe('nothing was checked: no completed operation can reveal a violation')
     const txn = verifyTransactionsFile(file('open-txn.edn', [[0, 'invoke', 'txn', '[[:w :x 1]]']]))
     expect(verdictReport(txn, '').views).toMatchObject([{ sentence: 'nothing was checked: no transaction committed' }])
   })
 
-  it('has a view of each level that is violated, and of one where all hold', () => {
+  it('has a view per violated level, or a single view if all hold', () => {
     const report = reportOf(example('stale-read.edn'), { levels: levelNames })
     expect(report.views.map((view) => (view.kind === 'history' ? [view.level, view.tone] : []))).toEqual(
       ['linearizable', 'regular', 'eventual', 'no-lost-writes'].map((level) => [level, 'bad']),
@@ -194,13 +194,13 @@ describe('the report of a history', () => {
     expect(good.header.tone).toBe('good')
   })
 
-  it('has an order that need not agree with time, of a level that asks for no more', () => {
+  it('has an order that ignores real time for sequential consistency', () => {
     const stale = [...done(0, 'write', '1'), ...done(0, 'write', '2'), ...done(1, 'read', 'nil', '1')]
     const object = objectOf(reportOf(file('sequential.edn', stale), { levels: ['sequential'] }))
     expect(orderTexts(object)).toEqual(['1 write 1: null -> 1', '2 read → 1: 1 -> 1', '3 write 2: 1 -> 2'])
   })
 
-  it('tells no states from where on the specification does not allow an order', () => {
+  it('has no states from the first operation that the specification rejects', () => {
     const events = [...done(0, 'write', '1'), ...done(0, 'write', '2'), ...done(1, 'read', 'nil', '1'), ...done(0, 'write', '3')]
     const { operations, spec } = verifyFile(file('order.edn', events))
     expect(orderPlaces(operations ?? [], spec, null).map(({ after }) => after)).toEqual(['1', '2', null, null])
@@ -214,7 +214,7 @@ describe('the report of transactions', () => {
     return view
   }
 
-  it('has the cycle with the reasons of its edges, and the operations that prove them', () => {
+  it('contains the cycle, with the reason and operations of each edge', () => {
     const report = verdictReport(verifyTransactionsFile(example('write-skew.edn')), 'counterpoint verify')
     const { transactions, edges, sentence, explanation, hasTimes } = viewOf(report)
     expect(report.header.sentence).toBe('not serializable')
@@ -234,7 +234,7 @@ describe('the report of transactions', () => {
     for (const { from, to } of edges) expect([byId.has(from), byId.has(to)]).toEqual([true, true])
   })
 
-  it('has a view of each level that is violated by itself, not of those that these imply', () => {
+  it('has views only for directly violated levels', () => {
     const found = verifyTransactionsFile(example('write-skew.edn'), { levels: isolationLevels })
     const report = verdictReport(found, 'counterpoint verify')
     const levels = report.views.map((_, i) => viewOf(report, i).level)
@@ -244,7 +244,7 @@ describe('the report of transactions', () => {
     for (const level of levels) expect(kinds.get(level)).not.toBe('implied')
   })
 
-  it('holds of many transactions those nearest to the cycle, and says so', () => {
+  it('keeps the 2,000 transactions nearest to the cycle, with a note', () => {
     const txn = (process: number, steps: string, result = steps): Event[] => done(process, 'txn', steps, result)
     const fill = (from: number): Event[] => Array.from({ length: 1500 }, (_, i) => txn(9, `[[:w ${from + i} 1]]`)).flat()
     const skew: Event[] = [
@@ -259,13 +259,13 @@ describe('the report of transactions', () => {
     expect(transactions.filter(({ name }) => name !== null)).toHaveLength(2)
     const calls = transactions.map(({ call }) => call)
     expect(calls).toEqual([...calls].sort((a, b) => a - b))
-    // As many before as after.
+    // The cycle is in the middle of the selection.
     expect(transactions.findIndex(({ name }) => name !== null)).toBeGreaterThan(990)
     expect(transactions.findIndex(({ name }) => name !== null)).toBeLessThan(1010)
     expect(notes.join(' ')).toContain('Of 3,002 transactions 2,000 are in this page')
   })
 
-  it('says where positions mean nothing but the order within a lane', () => {
+  it('orders transactions per session if the history has no times, with a note', () => {
     const path = join(folder, 'plume.txt')
     writeFileSync(path, 'w(1,1,0,0)\nr(1,1,1,0)\nw(2,1,1,1)\n')
     const { hasTimes, notes, transactions } = viewOf(verdictReport(verifyTransactionsFile(path), 'counterpoint verify'))
@@ -284,7 +284,7 @@ describe('the report of transactions', () => {
 })
 
 describe('the report of a workload', () => {
-  it('has what was found with the events that show it', () => {
+  it('contains each finding with its events', () => {
     const path = file('set.edn', [...done(0, 'add', '2'), ...done(1, 'read', 'nil', '[]')])
     const found = verifyWorkloadFile(path, { model: 'set' })
     const report = verdictReport(found, 'counterpoint verify')

@@ -6,7 +6,7 @@ import { fitted, shortened, textPixels, timeText, wrapped } from './text.ts'
 
 const choice = fc.record({ process: fc.nat(3), label: fc.string({ maxLength: 12 }), advance: fc.nat(1), crashes: fc.boolean() })
 
-/** Calls and returns of a few processes, some at the same position, some operations without end, after which another process goes on. */
+/** Random histories with tied positions and operations that never return. A crashed process is replaced by a new one. */
 const histories: fc.Arbitrary<BarItem[]> = fc.array(choice, { maxLength: 40 }).map((choices) => {
   const items: { -readonly [Name in keyof BarItem]: BarItem[Name] }[] = []
   const lives = [0, 0, 0, 0]
@@ -24,7 +24,7 @@ const histories: fc.Arbitrary<BarItem[]> = fc.array(choice, { maxLength: 40 }).m
   return items
 })
 
-/** An order in which the state counts the operations, in pairs. */
+/** Builds an order in which the state changes after every second operation. */
 function ordered(items: readonly BarItem[]): BarEvidence {
   const count = (position: number): string => String(Math.floor(position / 2))
   const places = items.map(({ id }, i) => ({ id, position: i + 1, before: count(i), after: count(i + 1) }))
@@ -37,13 +37,13 @@ const eventsOf = ({ bars }: BarLayout) =>
     ...(item.return === null ? [] : [{ at: item.return, rank: 1, x: to }]),
   ])
 
-/** Whether an order can be that of moments in time, told from every pair of operations. */
+/** Checks by brute force that an order respects real time. */
 function agreesWithTime(order: readonly BarItem[]): boolean {
   return order.every((later, j) => order.slice(0, j).every(({ call }) => later.return === null || later.return >= call))
 }
 
 describe('the layout of bars', () => {
-  it('keeps the order of calls and returns, a call before a return at the same position', () => {
+  it('preserves the order of events, with calls before returns at equal positions', () => {
     fc.assert(
       fc.property(histories, (items) => {
         const events = eventsOf(layOutBars(items, noEvidence))
@@ -52,7 +52,7 @@ describe('the layout of bars', () => {
     )
   })
 
-  it('has room for every label, and in a row no bar that touches another', () => {
+  it('fits every label and keeps the bars of a row apart', () => {
     fc.assert(
       fc.property(histories, (items) => {
         const layout = layOutBars(items, noEvidence)
@@ -66,7 +66,7 @@ describe('the layout of bars', () => {
     )
   })
 
-  it('gives overlapping operations of a process rows of their own', () => {
+  it('puts overlapping operations of one process in separate rows', () => {
     const item = (id: number, call: number, end: number): BarItem => ({
       id,
       process: 'p',
@@ -81,7 +81,7 @@ describe('the layout of bars', () => {
     expect(bars.map(({ row }) => row)).toEqual([0, 1, 0])
   })
 
-  it('puts the points of an order inside their bars, one after the other, exactly where the order agrees with time', () => {
+  it('puts points inside their bars, and left to right if the order respects real time', () => {
     fc.assert(
       fc.property(
         histories.chain((items) => fc.tuple(fc.constant(items), fc.shuffledSubarray(items))),
@@ -108,7 +108,7 @@ describe('the states along an order', () => {
   const layoutOf = (order: readonly BarItem[], items: readonly BarItem[], evidence: Partial<BarEvidence> = {}): BarLayout =>
     layOutBars(items, { ...ordered(order), ...evidence })
 
-  it('change where an operation changes them, one after the other without a gap, each told once', () => {
+  it('are contiguous and change exactly at the points of state-changing operations', () => {
     fc.assert(
       fc.property(histories, (items) => {
         const order = items.filter(({ return: end }) => end !== null).sort((a, b) => (a.return ?? 0) - (b.return ?? 0))
@@ -121,7 +121,7 @@ describe('the states along an order', () => {
     )
   })
 
-  it('are not told after what cannot be explained, nor between operations of which some are left out', () => {
+  it('end at the failing operation and leave a gap where operations are omitted', () => {
     const item = (id: number): BarItem => ({
       ...{ process: 'p', label: 'x', callTime: null, returnTime: null },
       id,
@@ -140,7 +140,7 @@ describe('the states along an order', () => {
 })
 
 describe('finding bars and points', () => {
-  it('is the same as looking at all of them', () => {
+  it('agrees with a linear scan', () => {
     fc.assert(
       fc.property(histories, fc.nat(2000), fc.nat(900), (items, from, wide) => {
         const to = from + wide
@@ -154,7 +154,7 @@ describe('finding bars and points', () => {
     )
   })
 
-  it('goes up and down to the nearest bar, and not out of the picture', () => {
+  it('finds the nearest bar in an adjacent row, or null at the edge', () => {
     const item = (id: number, process: string, call: number): BarItem => ({
       id,
       process,
@@ -174,8 +174,8 @@ describe('finding bars and points', () => {
   })
 })
 
-describe('texts of bars', () => {
-  it('are never wider than asked, and whole where they fit', () => {
+describe('bar labels', () => {
+  it('are shortened to the given width and unchanged if they fit', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'grapheme' }), fc.nat(400), (text, pixels) => {
         const short = fitted(text, pixels)
@@ -187,7 +187,7 @@ describe('texts of bars', () => {
     expect(shortened('abcdefghijkl', 5)).toBe('ab…kl')
   })
 
-  it('go on in the next line, between words where there are any, with nothing left out while there are lines', () => {
+  it('wrap at spaces and lose no text while lines remain', () => {
     expect(wrapped('the read returned 1', 80, 3)).toEqual(['the read', 'returned 1'])
     fc.assert(
       fc.property(
@@ -204,7 +204,7 @@ describe('texts of bars', () => {
     )
   })
 
-  it('say times in the unit that they are in', () => {
+  it('format durations in a suitable unit', () => {
     expect([4e6, 1.25e9, 900, 1500, 0, -2e6].map(timeText)).toEqual(['4 ms', '1.25 s', '900 ns', '1.5 µs', '0 ns', '-2 ms'])
   })
 })

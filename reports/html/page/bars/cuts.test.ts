@@ -29,8 +29,8 @@ const layouts: fc.Arbitrary<BarLayout> = fc
     ),
   )
 
-describe('the parts of a long picture', () => {
-  it('follow each other without a gap, and each has its room', () => {
+describe('the printed lines of a timeline', () => {
+  it('are contiguous and no wider than the page', () => {
     fc.assert(
       fc.property(layouts, fc.integer({ min: 100, max: 2000 }), (layout, room) => {
         const cuts = cutsOf(layout, room)
@@ -45,7 +45,7 @@ describe('the parts of a long picture', () => {
     )
   })
 
-  it('end between bars where there is such a place', () => {
+  it('are cut between bars if possible', () => {
     const item = (id: number): BarItem => ({
       id,
       process: 'p',
@@ -63,7 +63,7 @@ describe('the parts of a long picture', () => {
       expect(layout.bars.filter((bar) => bar.from < to && bar.to > to && to < layout.width)).toEqual([])
   })
 
-  it('keep the rows that are asked for, with all their bars, in their order', () => {
+  it('keep the requested rows in order, with all their bars', () => {
     fc.assert(
       fc.property(layouts, fc.array(fc.boolean(), { maxLength: 80 }), (layout, asked) => {
         const rows = layout.rows.flatMap((_, row) => (asked[row] ? [row] : []))
@@ -76,7 +76,7 @@ describe('the parts of a long picture', () => {
     )
   })
 
-  it('are of a size at most, and together the whole', () => {
+  it('are grouped into bounded chunks without loss', () => {
     fc.assert(
       fc.property(fc.array(fc.nat()), fc.integer({ min: 1, max: 9 }), (all, size) => {
         const parts = chunk(all, size)
@@ -87,8 +87,8 @@ describe('the parts of a long picture', () => {
   })
 })
 
-describe('bars too small to tell apart', () => {
-  it('cover what each of them covers, in shapes with a pixel between them', () => {
+describe('merged spans', () => {
+  it('cover every input span and are at least a pixel wide and apart', () => {
     const spans = fc
       .array(fc.tuple(fc.double({ min: 0, max: 50, noNaN: true }), fc.double({ min: 0, max: 5, noNaN: true })))
       .map((all) => all.map(([from, wide]) => ({ from, to: from + wide })).sort((a, b) => a.from - b.from))

@@ -7,7 +7,7 @@ const node = (id: number, depth: number): StateNode => ({ id, depth, text: '', i
 const edge = (from: number, to: number) => ({ from, to, text: '', isOnTrace: false })
 
 describe('the layout of a graph', () => {
-  it('has a line for each depth, and no two states in one place', () => {
+  it('has one row per depth and a distinct position for each state', () => {
     const graphs = fc.array(fc.nat(5), { minLength: 1, maxLength: 40 }).chain((depths) =>
       fc.record({
         nodes: fc.constant(depths.map((depth, id) => node(id, depth))),
@@ -25,7 +25,7 @@ describe('the layout of a graph', () => {
     )
   })
 
-  it('crosses no edges where two chains need not cross', () => {
+  it('avoids crossing two independent edges', () => {
     const graph: Pick<DrawnGraph, 'nodes' | 'edges'> = {
       nodes: [node(0, 0), node(1, 0), node(2, 1), node(3, 1)],
       edges: [edge(0, 3), edge(1, 2)],

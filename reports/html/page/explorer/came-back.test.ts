@@ -6,8 +6,8 @@ const violated = [
   { property: 'second', message: '' },
 ]
 
-describe('what is said of a loop', () => {
-  it('names the state, the steps, and what they violate', () => {
+describe('the description of a loop', () => {
+  it('names the repeated state, the steps and the violated properties', () => {
     expect(cameBackText({ loop: 3, unfair: null, violated }, 7)).toBe(
       'the same state as after step 3; to repeat steps 4 to 7 forever violates first, second',
     )
@@ -16,13 +16,13 @@ describe('what is said of a loop', () => {
     )
   })
 
-  it('says why no execution does that forever', () => {
+  it('gives the reason if the loop is unfair', () => {
     expect(cameBackText({ loop: 1, unfair: 'pass(0) is weakly fair and never happens', violated: [] }, 3)).toBe(
       'the same state as after step 1; no execution repeats steps 2 to 3 forever, as pass(0) is weakly fair and never happens',
     )
   })
 
-  it('tells an end from a loop', () => {
+  it('distinguishes a terminal state from a cycle', () => {
     expect(cameBackText({ loop: 2, unfair: null, violated }, 2)).toMatch(/^nothing can happen any more; .* violates first, second$/)
   })
 })

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { type Line, type PathBranch, pathOf, pathTree, type TreePlace } from './path-tree.ts'
 import { forgotten, movedTo, type Route, wentTo } from './route.ts'
 
-/** Somebody who jumped here and there, near enough to where they had been that paths share much. */
+/** Random routes over a small alphabet, so that their paths share long prefixes. */
 const routes: fc.Arbitrary<Route> = fc
   .record({
     paths: fc.array(fc.array(fc.nat(2), { minLength: 1, maxLength: 14 }), { minLength: 1, maxLength: 12 }),
@@ -36,8 +36,8 @@ function beginnings(paths: Route['branches']): Set<string> {
 
 const seed = 2026
 
-describe('the tree of what has been walked', () => {
-  it('has each place once, and what paths share only once', () => {
+describe('the tree of visited paths', () => {
+  it('contains each path prefix exactly once', () => {
     fc.assert(
       fc.property(routes, (route) => {
         const places = placesOf(linesIn(route))
@@ -48,7 +48,7 @@ describe('the tree of what has been walked', () => {
     )
   })
 
-  it('ends each branch once, where it can be forgotten, and the present path where it cannot', () => {
+  it('marks the end of each branch once, but not the end of the current path', () => {
     fc.assert(
       fc.property(routes, (route) => {
         const ends = linesIn(route).flatMap((line) => (line.kind === 'place' && line.end !== null ? [line.end] : []))
@@ -59,7 +59,7 @@ describe('the tree of what has been walked', () => {
     )
   })
 
-  it('goes on from each line to the next, one step at a time, and hangs each way below the place where it leaves', () => {
+  it('advances one step per node and nests each branch under its fork', () => {
     const follow = (limb: PathBranch, before: string): void => {
       let reached = before
       for (const line of limb)
@@ -78,7 +78,7 @@ describe('the tree of what has been walked', () => {
     )
   })
 
-  it('keeps the present path together, with one mark where one is', () => {
+  it('keeps the current path in one branch and marks only the selected state', () => {
     fc.assert(
       fc.property(routes, (route) => {
         const { path } = pathTree(route)
@@ -90,7 +90,7 @@ describe('the tree of what has been walked', () => {
     )
   })
 
-  it('loses nothing but what was on a branch alone when that is forgotten', () => {
+  it("loses only a branch's own nodes when that branch is removed", () => {
     fc.assert(
       fc.property(routes, fc.nat(20), (route, n) => {
         const branch = route.branches[n % Math.max(1, route.branches.length)]
@@ -105,7 +105,7 @@ describe('the tree of what has been walked', () => {
     )
   })
 
-  it('shows long pieces without a parting as one line, but for where one is and where a way begins and ends', () => {
+  it('collapses long runs, except for the selected state and the ends of branches', () => {
     const route = wentTo({ path: [0, 1, 1, 1, 1, 1, 1, 1, 1], at: 8, branches: [] }, [0, 1, 1, 2, 2, 2, 2, 2])
     const short = (limb: PathBranch): unknown[] =>
       limb.map((line) =>

@@ -17,7 +17,7 @@ function acted(route: Route, one: Act): Route {
 }
 
 describe('a route', () => {
-  it('is read from a URL as it was written', () => {
+  it('round-trips through the URL hash', () => {
     fc.assert(
       fc.property(fc.array(act, { maxLength: 30 }), (acts) => {
         const route = acts.reduce(acted, start)
@@ -28,7 +28,7 @@ describe('a route', () => {
     )
   })
 
-  it('never loses a place: whatever was reached lies on the path or on a branch', () => {
+  it('keeps every visited state on the path or on a branch', () => {
     fc.assert(
       fc.property(fc.array(act, { maxLength: 30 }), (acts) => {
         let route = start
@@ -46,7 +46,7 @@ describe('a route', () => {
     )
   })
 
-  it('goes back and branches, and along a branch that is there', () => {
+  it('creates a branch on diverging and reuses an existing one on returning', () => {
     const long = [1, 2, 3].reduce((route, choice) => wentTo(route, [...route.path, choice]), start)
     expect(long).toEqual({ path: [0, 1, 2, 3], at: 3, branches: [] })
     const other = wentTo(movedTo(long, 1), [0, 1, 7])
@@ -56,7 +56,7 @@ describe('a route', () => {
     expect(forgotten(back, back.branches[0] ?? [])).toEqual({ path: [0, 1, 2, 3], at: 2, branches: [] })
   })
 
-  it('remembers so many branches', () => {
+  it('drops the oldest branches beyond the limit', () => {
     let route = start
     for (let i = 0; i < branchesMax + 5; i++) route = wentTo(route, [0, i])
     expect(route.branches).toHaveLength(branchesMax)
@@ -64,13 +64,13 @@ describe('a route', () => {
   })
 
   it.each(['', '#', '#path=', '#path=x', '#path=0.', '#path=0..1', '#path=-1', '#path=1e9', '#path=9999999999'])(
-    'begins at the start for %s',
+    'defaults to the first initial state for the hash %s',
     (hash) => {
       expect(readRoute(hash)).toEqual(start)
     },
   )
 
-  it('leaves out what makes no sense beside a path that does', () => {
+  it('ignores invalid parameters next to a valid path', () => {
     expect(readRoute('#path=0.1.2&at=9&branches=x~1:~:3~2:4~0:0.1')).toEqual({ path: [0, 1, 2], at: 2, branches: [[0, 1, 4]] })
     expect(readRoute('#path=0.1.2&at=-1')).toEqual({ path: [0, 1, 2], at: 2, branches: [] })
   })

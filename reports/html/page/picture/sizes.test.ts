@@ -5,8 +5,8 @@ import { pngHeight, pngPart, pngScale, titleHeightMax } from './png-size.ts'
 
 const sides = fc.integer({ min: 1, max: 5_000_000 })
 
-describe('the size of a picture', () => {
-  it('is one that browsers draw, never smaller than itself', () => {
+describe('PNG sizing', () => {
+  it('scales by 1 to 2 within browser limits, or rejects the picture', () => {
     fc.assert(
       fc.property(sides, sides, (width, height) => {
         const scale = pngScale({ width, height })
@@ -20,7 +20,7 @@ describe('the size of a picture', () => {
     )
   })
 
-  it('leaves room for a title above the largest part of a picture', () => {
+  it('leaves room for the title above the largest exportable part', () => {
     fc.assert(
       fc.property(sides, sides, (width, height) => {
         const part = pngPart({ width, height })
@@ -33,8 +33,8 @@ describe('the size of a picture', () => {
   })
 })
 
-describe('the part around a place', () => {
-  it('is as much as may be, has the place in it, and goes as far to either side as there is', () => {
+describe('a list window', () => {
+  it('has the maximum size and is centred on the index unless it reaches an end', () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 500 }), fc.nat(499), fc.integer({ min: 1, max: 500 }), (count, wanted, most) => {
         const at = Math.min(wanted, count - 1)

@@ -14,14 +14,14 @@ const shown = (letters: number, lines: number): readonly string[] =>
   fittedWords(words, letters, lines).map((line) => line.map(({ text }) => text).join(''))
 
 describe('the words of a step', () => {
-  it('lose what may be left out before anything is cut', () => {
+  it('drop asides before being truncated', () => {
     expect(shown(60, 1)).toEqual(['server 2 receives requestVoteResult (vote granted) from 1'])
     expect(shown(50, 1)).toEqual(['server 2 receives requestVoteResult from 1'])
     expect(shown(20, 1)).toEqual(['server 2 receives …'])
     expect(shown(20, 2).map((line) => line.trim())).toEqual(['server 2 receives', 'requestVoteResult …'])
   })
 
-  it('never take more room than there is, but for the sign that something is missing', () => {
+  it('never exceed the available lines and columns, apart from the ellipsis', () => {
     fc.assert(
       fc.property(fc.array(fc.string()), fc.integer({ min: 5, max: 60 }), fc.integer({ min: 1, max: 3 }), (texts, letters, most) => {
         const lines = fittedWords(
@@ -44,7 +44,7 @@ describe('the words of a step', () => {
 })
 
 describe('the changes of a step', () => {
-  it('are the first that fit, with the number of the others', () => {
+  it('are truncated to those that fit, with a count of the rest', () => {
     const changes = ['role', 'term', 'votedFor'].map((path) => ({ path, before: '0', after: '1' }))
     expect(fittedChanges(changes, 60)).toEqual({ shown: changes, more: 0 })
     expect(fittedChanges(changes, 25)).toEqual({ shown: changes.slice(0, 1), more: 2 })

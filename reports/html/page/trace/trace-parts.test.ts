@@ -32,7 +32,7 @@ const message = (sent: number, ended: number | null): TraceMessage => ({
 describe('rows of a diagram', () => {
   const steps = [...Array.from({ length: 5 }, () => local(0)), ...Array.from({ length: 5 }, () => local(1))]
 
-  it('let long local runs of a node stand together, until they are opened or one of their steps is looked at', () => {
+  it('collapse long local runs unless they are expanded or contain the selected step', () => {
     const runs = (opened: readonly number[], shown: number) =>
       rowsOf(steps, [], new Set(opened), shown).flatMap((row) => (row.kind === 'run' ? [[row.first, row.last]] : []))
     expect(runs([], 0)).toEqual([
@@ -43,12 +43,12 @@ describe('rows of a diagram', () => {
     expect(runs([], 3)).toEqual([[6, 10]])
   })
 
-  it('show every step that sends, receives, or is a fault', () => {
+  it('never collapse a step that sends, receives or is a fault', () => {
     const rows = rowsOf([...steps, { ...local(1), mark: 'crash' }], [message(1, 9)], new Set(), 0)
     expect(rows.flatMap((row) => (row.kind === 'step' ? [row.step] : []))).toEqual([1, 6, 7, 8, 9, 10, 11])
   })
 
-  it('have each step once, in order', () => {
+  it('contain each step once, in order', () => {
     fc.assert(
       fc.property(fc.array(fc.constantFrom(null, 0, 1), { maxLength: 60 }), fc.nat(60), fc.nat(60), (lanes, sent, shown) => {
         const rows = rowsOf(lanes.map(local), sent <= lanes.length ? [message(sent, null)] : [], new Set([shown]), shown)
@@ -65,7 +65,7 @@ describe('rows of a diagram', () => {
 })
 
 describe('states', () => {
-  it('are those before, with what each step wrote', () => {
+  it("are reconstructed by applying each step's writes", () => {
     const steps = [{ ...local(0), writes: { b: 2 } }, local(0), { ...local(0), writes: { a: null } }]
     expect(statesOf({ initial: { a: 0, b: 1 }, steps })).toEqual([
       { a: 0, b: 1 },
@@ -81,7 +81,7 @@ describe('a state tree', () => {
   const leaves = (nodes: readonly TreeNode[]): TreeNode[] =>
     nodes.flatMap((node) => (node.children.length > 0 ? leaves(node.children) : [node]))
 
-  it('marks what differs, up to the root, and nothing else', () => {
+  it('marks exactly the changed leaves, and their ancestors', () => {
     fc.assert(
       fc.property(fc.dictionary(fc.string(), value), fc.dictionary(fc.string(), value), (before, after) => {
         const tree = stateTree(before, after)
@@ -95,7 +95,7 @@ describe('a state tree', () => {
     )
   })
 
-  it('shows a value on one line', () => {
+  it('formats a value on one line and escapes control characters', () => {
     expect(short({ kind: 'leader', log: [1, 2] })).toBe('{kind: "leader", log: [1, 2]}')
     expect(short(undefined)).toBe('—')
     expect(short('x'.repeat(100), 10)).toHaveLength(10)

@@ -21,7 +21,7 @@ function isOnBorder({ x, y }: Point, box: Box): boolean {
 }
 
 describe('the layout of a cycle', () => {
-  it('lets no two boxes touch', () => {
+  it('keeps all boxes apart', () => {
     fc.assert(
       fc.property(graphs, ({ sizes }) => {
         const boxes = onCircle(sizes)
@@ -34,7 +34,7 @@ describe('the layout of a cycle', () => {
     )
   })
 
-  it('draws each edge from the border of a box to that of the other, and no two in one place', () => {
+  it('connects box borders and separates parallel edges', () => {
     fc.assert(
       fc.property(graphs, ({ sizes, edges }) => {
         const boxes = onCircle(sizes)
@@ -51,7 +51,7 @@ describe('the layout of a cycle', () => {
     )
   })
 
-  it('lets the labels of two edges between the same boxes not cover each other', () => {
+  it('keeps the labels of parallel edges from overlapping', () => {
     const sizes = [
       { width: 200, height: 84 },
       { width: 200, height: 84 },
@@ -68,7 +68,7 @@ describe('the layout of a cycle', () => {
       }
   })
 
-  it('puts one box alone in the middle', () => {
+  it('centres a single box', () => {
     const [box] = onCircle([{ width: 10, height: 10 }])
     expect([box?.x, box?.y]).toEqual([expect.closeTo(0), expect.closeTo(0)])
   })
