@@ -1,4 +1,4 @@
-/** Specifications of behaviours: states, steps, properties, and what is refused. */
+/** Tests of initial states, actions, properties, fairness and configuration errors. */
 import { describe, expect, it } from 'vitest'
 import { check, type Model, program, simulation, type Trace } from '../checker/index.ts'
 import { traceItf } from '../traces/document/itf.ts'
@@ -12,7 +12,7 @@ interface Itf {
   readonly states: readonly Readonly<Record<string, unknown>>[]
 }
 
-/** Two processes that take a lock; \`Enter\` asks for it unless it is \`broken\`. */
+/** Processes that compete for a lock. `Enter` ignores the holder if `broken` is set. */
 const lock = `
 CONSTANTS P, broken
 VARIABLES pc, holder
@@ -41,7 +41,7 @@ Orderly == [][\\A p \\in P : pc[p] = "in" => pc'[p] # "waits"]_pc
 const constants = 'CONSTANTS P = {p1, p2} broken = FALSE'
 
 describe('a specification', () => {
-  it('is a model whose steps and states are named as in the module', async () => {
+  it('names steps and variables as the module does', async () => {
     const model = specification(lock, `${constants} SPECIFICATION Spec INVARIANT Alone`)
     const result = await check(model, { constants: { broken: true } })
     expect(result).toMatchObject({ verdict: 'violated', violations: [{ property: 'Alone' }] })
@@ -54,7 +54,7 @@ describe('a specification', () => {
     expect(states[2]).toMatchObject({ action: 'Enter(p1)', pc, holder: 'p1' })
   })
 
-  it('is drawn in the notation of TLA+', () => {
+  it('prints traces in TLA+ notation', () => {
     const body = String.raw`VARIABLES sent, last
 Known == sent \subseteq {"a", "b"} \X (1..2)
 Init == sent = {} /\ last = 0
@@ -68,7 +68,7 @@ Never == last = 2 => sent = {}`
     expect(drawn).toMatch(/^finally {4}sent: \{<<"a", 1>>\}$/m)
   })
 
-  it('shows a function as one where its domain changes, and stores it as the model has it', () => {
+  it('prints a function whole if its domain changes, but stores it per slot', () => {
     const body = String.raw`VARIABLES node, done
 Init == node = [up |-> TRUE, log |-> <<1, 2>>] /\ done = FALSE
 Next == \/ node.up /\ node' = [node EXCEPT !.up = FALSE, !.log[1] = 5] /\ UNCHANGED done
@@ -85,7 +85,7 @@ Open == ~done`
     expect(selfContained(replay(model, trace)).steps[0]?.did?.writes).toEqual({ 'node.log[1]': 5, 'node.up': false })
   })
 
-  it('shows what its ALIAS says of each state and the next one', () => {
+  it('prints the ALIAS of each state, or its evaluation error', () => {
     const clock = "VARIABLE hour Init == hour = 1 Next == hour' = hour + 1 Early == hour < 3 Shown == <<hour, hour'>>"
     const aliased = (alias: string): string => {
       const model = specification(clock, `INIT Init NEXT Next INVARIANT Early ALIAS ${alias}`)
@@ -106,21 +106,21 @@ Open == ~done`
     ['Fair', 'PROPERTY Busy', 'holds', 8],
     ['Spec', 'PROPERTY Fair', 'violated', 8],
     ['Fair', 'PROPERTY Fair', 'holds', 8],
-  ])('%s, with %s, %s', async (name, properties, verdict, distinct) => {
+  ])('checks %s with %s: %s', async (name, properties, verdict, distinct) => {
     const result = await check(specification(lock, `${constants} SPECIFICATION ${name} ${properties}`))
     expect(result).toMatchObject({ verdict, distinct })
   })
 
-  it('has as many states as its twin in plain code, whatever its constants', async () => {
+  it('has the expected number of states for 1 to 4 processes', async () => {
     const model = specification(lock, `${constants} SPECIFICATION Spec`)
     for (const size of [1, 2, 3, 4]) {
       const P = `{${Array.from({ length: size }, (_, i) => `p${i}`).join(', ')}}`
-      // Each process is out or waits, and one of them may be in.
+      // Every process is out or waiting, or exactly one is in.
       expect((await check(model, { constants: { P } })).distinct).toBe(2 ** size + size * 2 ** (size - 1))
     }
   })
 
-  it('starts in each of its initial states', async () => {
+  it('enumerates every initial state', async () => {
     const body = `VARIABLES x, y
 Init == x \\in 1..4 /\\ \\E z \\in {10, 20} : y = z + x /\\ x # 2
 Next == UNCHANGED <<x, y>>`
@@ -129,25 +129,25 @@ Next == UNCHANGED <<x, y>>`
     expect(simulation(program(model)).initialStates()).toHaveLength(6)
   })
 
-  it('can begin as an argument or a definition of LET says', async () => {
+  it('assigns initial values through operator arguments and LET definitions', async () => {
     const body = 'VARIABLES x, y Is(p) == p Init == Is(x = 1) /\\ LET two == y = 2 IN two Next == UNCHANGED <<x, y>>'
     expect(await check(specification(body, 'INIT Init NEXT Next'))).toMatchObject({ verdict: 'holds', distinct: 1 })
   })
 
-  it('shows an execution that never does what it should, also where an invariant tells what its sets can have', async () => {
+  it('reports a lasso when a type invariant turns a variable into a set slot', async () => {
     const body = `VARIABLE s Init == s = {} Next == s' = {1} \\ s Known == s \\subseteq 1..2
 Spec == Init /\\ [][Next]_s /\\ WF_s(Next) Never == []<>(2 \\in s)`
     const { violations } = await check(specification(body, 'SPECIFICATION Spec INVARIANT Known PROPERTY Never'))
     expect(violations).toMatchObject([{ property: 'Never', trace: { loop: 0, initial: { s: [] }, steps: [{}, {}] } }])
   })
 
-  it('may have operators that ignore their arguments, or give them back', async () => {
+  it('supports operators that ignore or return their arguments', async () => {
     const body = `VARIABLES x, y Zero(ignored) == [n \\in 1..2 |-> 0] Same(set) == set Init == x = 0 /\\ y = FALSE
 Next == IF x \\in Same({0}) THEN x' \\in {Zero(TRUE)[1], Zero(~y)[2] + 1} /\\ y' = TRUE ELSE UNCHANGED <<x, y>>`
     expect(await check(specification(body, 'INIT Init NEXT Next'))).toMatchObject({ verdict: 'holds', distinct: 3 })
   })
 
-  it('violates an Assert in a step, which a trace leads to', async () => {
+  it('reports a failed Assert in an action with a trace', async () => {
     const body = `VARIABLE x Init == x = 0
 Add(n) == Assert(x + n < limit, <<"too far", x>>) /\\ x' = (x + n) % 4
 Next == \\E n \\in 1..2 : Add(n)`
@@ -157,7 +157,7 @@ Next == \\E n \\in 1..2 : Add(n)`
     expect(result(4).violations).toMatchObject([{ property: 'Assert', part: 'Add 2', message, trace: { steps: [{ args: ['2'] }] } }])
   })
 
-  it('may be an instance of a module within it, which knows its names', async () => {
+  it("instantiates a nested module, which sees the outer module's names", async () => {
     const body = `VARIABLE x Last == 2
 ---- MODULE Inner ----
 VARIABLE count
@@ -170,7 +170,7 @@ Init == In(hidden)!Begin Next == In(hidden)!Step`
     expect(await check(specification(body, 'INIT Init NEXT Next'))).toMatchObject({ verdict: 'holds', distinct: 3 })
   })
 
-  it('gives an instance operators by their signs', async () => {
+  it("substitutes infix operators for an instance's operator constants", async () => {
     const body = `VARIABLE x Less == INSTANCE Order WITH Before <- <
 Minus == INSTANCE Order WITH Before <- -
 Init == x = Minus!Of(3, 1) /\\ Less!Of(1, x) Next == UNCHANGED x`
@@ -178,7 +178,7 @@ Init == x = Minus!Of(3, 1) /\\ Less!Of(1, x) Next == UNCHANGED x`
     expect(await check(specification(body, 'INIT Init NEXT Next', order))).toMatchObject({ verdict: 'holds', distinct: 1 })
   })
 
-  it('may change the domain of a function, or the length of a sequence', async () => {
+  it('allows the domain of a function or the length of a sequence to change', async () => {
     const body = `VARIABLES f, s
 Init == f = [x \\in 1..2 |-> 0] /\\ s = <<0, 0>>
 Next == \\/ Len(s) < 4 /\\ s' = Append(s, Len(s)) /\\ f' = [x \\in 1..Len(s') |-> s'[x]]
@@ -189,7 +189,7 @@ Reaches == s # <<7, 0, 2, 3>>`
     expect(await check(specification(body, 'INIT Init NEXT Next INVARIANT Reaches'))).toMatchObject({ verdict: 'violated' })
   })
 
-  it('may have a number or a truth value where it began with a function', () => {
+  it('allows a function-valued variable to become a number or boolean', () => {
     const body = String.raw`VARIABLES x, pc
 Init == x = [a |-> <<1, 2>>, b |-> 0] /\ pc = 0
 Next == /\ pc' = pc + 1
@@ -202,7 +202,7 @@ Last == pc = 4 => x`
     expect(check(model)).toMatchObject({ verdict: 'holds', distinct: 5 })
   })
 
-  it('tells a truth value in the place of a function from a model value that is spelt like it', () => {
+  it('distinguishes TRUE from a model value named true in a former function slot', () => {
     const body = "CONSTANT true VARIABLES x, y\nInit == x = <<0, 0>> /\\ y = true\nNext == x' = TRUE /\\ y' = y\nOther == x # true"
     expect(check(specification(body, 'CONSTANT true = true INIT Init NEXT Next INVARIANT Other'))).toMatchObject({
       verdict: 'holds',
@@ -210,22 +210,22 @@ Last == pc = 4 => x`
     })
   })
 
-  it('changes nothing by EXCEPT outside of a domain that has shrunk', () => {
+  it('ignores an EXCEPT outside a domain that has shrunk', () => {
     const body = "VARIABLE f\nInit == f = <<0, 0>>\nNext == f' = <<0>> \\/ f' = [f EXCEPT ![2] = 1]"
     expect(check(specification(body, 'INIT Init NEXT Next'))).toMatchObject({ verdict: 'holds', distinct: 3 })
   })
 
-  it('tells a bound name from a definition of an instance that has the same', () => {
+  it("distinguishes a bound name from an instance's definition of the same name", () => {
     const body = "VARIABLE f\nI == INSTANCE One\nInit == f = <<1, 2>>\nNext == f' = [i \\in 1..2 |-> f[I!i]]\nStays == f = <<1, 2>>"
     expect(check(specification(body, 'INIT Init NEXT Next INVARIANT Stays', { One: 'i == 1' })).verdict).toBe('violated')
   })
 
-  it('shows the next value of a function that is applied outside its domain', () => {
+  it('prints the next value in the error for a primed function applied outside its domain', () => {
     const body = "VARIABLE f\nInit == f = <<0, 0>>\nNext == f' = [f EXCEPT ![1] = 7] /\\ f'[3] = 1"
     expect(() => check(specification(body, 'INIT Init NEXT Next'))).toThrow('<<7, 0>> is applied to 3')
   })
 
-  it('makes a function of the elements that it had, also after its domain has changed', () => {
+  it('builds a function from its old elements after its domain has changed', () => {
     const body = String.raw`VARIABLES f, n
 Init == f = [i \in 1..2 |-> 0] /\ n = 0
 Add == LET by == n + 1 more == n' IN [i \in 1..2 |-> f[i] + by * i + more]
@@ -239,7 +239,7 @@ Same == [][Twin]_<<f, n>>`
     expect(levels).toEqual(check(specification(body, 'INIT Init NEXT Twin CHECK_DEADLOCK FALSE')).levels)
   })
 
-  it('may give variables their next values by what is true of every element', async () => {
+  it('assigns primed variables under a universal quantifier', async () => {
     const body = String.raw`VARIABLES x, y, log
 Init == x = 0 /\ y = 0 /\ log = <<>>
 Next == /\ Len(log) < 2
@@ -257,7 +257,7 @@ None == \A d \in {} : x' = d`
     expect(() => check(specification(body, 'INIT Init NEXT None'))).toThrow("this action gives x' no value; add UNCHANGED x")
   })
 
-  it('may take two actions as one step, the second from where the first leads', async () => {
+  it('supports action composition', async () => {
     const body = `VARIABLES x, y
 Init == x = 0 /\\ y = 0
 Add == LET now == x IN x' \\in {now + 1, now + 2} /\\ UNCHANGED y
@@ -271,7 +271,7 @@ Never == x = 0 /\\ y \\in 0..2`
     })
   })
 
-  it('has an action for each element that a set may have, and sees any other', async () => {
+  it("expands a quantifier over a set's expected elements and still handles unexpected ones", async () => {
     const body = `VARIABLE open
 Known == open \\subseteq 1..3
 Init == open = {}
@@ -287,7 +287,7 @@ Empties == [][7 \\in open => 7 \\in open']_open`
     expect(all.transitions(all.initialStates()[0] ?? [])).toHaveLength(4)
   })
 
-  it('has the same states whether an invariant tells what its sets can have or not', async () => {
+  it('has the same states with and without type invariants', async () => {
     const body = String.raw`VARIABLES sent, done, state
 Node == 1..2
 Message == [type : {"ask"}, from : Node, to : Node] \cup [type : {"answer"}, to : Node, count : 0..1]
@@ -323,27 +323,30 @@ Some == \A n \in Node \ done : state[n].asked = 0 \/ \E m \in sent : m.type = "a
     expect(await run('Answered Some Known Typed')).toEqual(whole)
   })
 
-  it.each(['CONSTRAINT Small', 'ACTION_CONSTRAINT Slow'])('is judged also on steps that %s leaves out, as by TLC', async (constraint) => {
-    const body = String.raw`VARIABLE x
+  it.each(['CONSTRAINT Small', 'ACTION_CONSTRAINT Slow'])(
+    'checks action properties on steps that %s excludes, like TLC',
+    async (constraint) => {
+      const body = String.raw`VARIABLE x
 Init == x = 0
 Next == x' \in {x + 1, x + 5}
 Small == x < 4
 Slow == x' - x < 5 /\ x' < 4
 Never == x < 10
 By1 == [][x' = x + 1]_x`
-    const model = specification(body, `INIT Init NEXT Next ${constraint} PROPERTY By1 CHECK_DEADLOCK FALSE`)
-    const { verdict, distinct, violations } = await check(model)
-    expect([verdict, distinct]).toEqual(['violated', constraint.startsWith('ACTION') ? 3 : 2])
-    const [trace] = violations.map((violation) => violation.trace)
-    expect(trace?.steps).toHaveLength(1)
-    expect(replay(model, trace as Trace).finding).toMatchObject({ property: 'By1' })
-    expect(await check(specification(body, `INIT Init NEXT Next ${constraint} INVARIANT Never CHECK_DEADLOCK FALSE`))).toMatchObject({
-      verdict: 'holds',
-      distinct: 4,
-    })
-  })
+      const model = specification(body, `INIT Init NEXT Next ${constraint} PROPERTY By1 CHECK_DEADLOCK FALSE`)
+      const { verdict, distinct, violations } = await check(model)
+      expect([verdict, distinct]).toEqual(['violated', constraint.startsWith('ACTION') ? 3 : 2])
+      const [trace] = violations.map((violation) => violation.trace)
+      expect(trace?.steps).toHaveLength(1)
+      expect(replay(model, trace as Trace).finding).toMatchObject({ property: 'By1' })
+      expect(await check(specification(body, `INIT Init NEXT Next ${constraint} INVARIANT Never CHECK_DEADLOCK FALSE`))).toMatchObject({
+        verdict: 'holds',
+        distinct: 4,
+      })
+    },
+  )
 
-  it('may replace a definition in one module only', async () => {
+  it('applies a module-scoped override to that module only', async () => {
     const inner = 'None == CHOOSE x : x \\notin Nat\nIsNone(x) == x = None'
     const body = `VARIABLE x
 I == INSTANCE Inner
@@ -358,7 +361,7 @@ Differ == ~I!IsNone(None)`
     })
   })
 
-  it('sees no LOCAL definition of other modules, which do not see those of one another', async () => {
+  it('hides LOCAL definitions from other modules', async () => {
     const others = {
       Low: 'LOCAL Limit == 1\nRECURSIVE Down(_)\nLOCAL Down(n) == IF n > Limit THEN Down(n - 1) ELSE n\nIsLow(n) == n = Down(n)',
       High: 'LOCAL Limit == 5\nLOCAL INSTANCE Low\nLOCAL Max(S) == 0\nIsHigh(n) == n > Limit /\\ ~IsLow(n)',
@@ -368,7 +371,7 @@ Differ == ~I!IsNone(None)`
     expect(await check(model)).toMatchObject({ verdict: 'holds' })
   })
 
-  it('may give what is built in another value', async () => {
+  it('allows the configuration to override Nat', async () => {
     const body =
       "VARIABLE x\nInit == x = 0\nNext == x' = 1 - x\nIsFew == x \\in Nat\nvars == <<>> \\o <<x>>\nSpec == Init /\\ [][Next]_vars"
     const verdict = async (nat: string): Promise<string> =>
@@ -376,7 +379,7 @@ Differ == ~I!IsNone(None)`
     expect([await verdict('{0, 1}'), await verdict('{0}')]).toEqual(['holds', 'violated'])
   })
 
-  it('can be the refinement of another one, seen through a mapping', async () => {
+  it('checks refinement through an INSTANCE mapping', async () => {
     const clock = `VARIABLE hour
 Init == hour = 0
 Next == hour' = (hour + 1) % 12
@@ -392,13 +395,13 @@ IsClock == C!Spec`
     expect([await verdict(15), await verdict(120)]).toEqual(['holds', 'violated'])
   })
 
-  it('stops where nothing can happen, which is a violation unless the configuration says otherwise', async () => {
+  it('reports deadlock unless CHECK_DEADLOCK is FALSE', async () => {
     const body = "VARIABLE x\nInit == x = 0\nNext == x < 3 /\\ x' = x + 1"
     expect(await check(specification(body, 'INIT Init NEXT Next'))).toMatchObject({ violations: [{ property: 'noDeadlock' }] })
     expect(await check(specification(body, 'INIT Init NEXT Next CHECK_DEADLOCK FALSE'))).toMatchObject({ distinct: 4 })
   })
 
-  it('is judged by its invariants also where a constraint cuts it off, as TLC does', async () => {
+  it('checks invariants in states that a constraint excludes, like TLC', async () => {
     const body =
       "VARIABLE x\nInit == x = 0\nNext == x' \\in {x + 1, x + 2}\nSmall == x < 5\nEven == x' % 2 = 0\nNotSix == x # 6\nNotThree == x # 3"
     const verdict = async (configuration: string): Promise<unknown> => {
@@ -410,7 +413,7 @@ IsClock == C!Spec`
     expect(await verdict('CONSTRAINT Small ACTION_CONSTRAINT Even INVARIANT NotThree')).toEqual(['violated', 'NotThree'])
   })
 
-  it('is fair to actions also where a constraint leaves out their steps, as in TLC', async () => {
+  it('keeps an action enabled for fairness if ACTION_CONSTRAINT excludes its steps, like TLC', async () => {
     const body = String.raw`VARIABLES x, y
 Init == x = 0 /\ y = 0
 Step == x = 0 /\ x' = 1 /\ UNCHANGED y
@@ -422,7 +425,7 @@ Happens == <>(x = 1)`
       expect(await check(specification(body, `SPECIFICATION Fair PROPERTY Happens ${constraint}`))).toMatchObject({ verdict: 'holds' })
   })
 
-  it('is judged as a whole by the executions that its constraints keep, if there are any', async () => {
+  it('checks liveness on behaviours inside the CONSTRAINT and is inconclusive if none is fair', async () => {
     const body = String.raw`VARIABLE x
 Init == x = 0
 Next == x' = x + 1 \/ (x > 0 /\ x' = 0)
@@ -439,13 +442,13 @@ Moves == []<>(x # 1)`
     expect(await judged('Grows')).toMatchObject({ verdict: 'inconclusive' })
   })
 
-  it('is explored as far as its constraints say, which the result says as well', async () => {
+  it('limits the search to its constraints and counts the excluded successors', async () => {
     const body = "VARIABLE x\nInit == x = 0\nNext == x' \\in {x + 1, x + 2}\nSmall == x < 5\nEven == x' % 2 = 0"
     expect(await check(specification(body, 'INIT Init NEXT Next CONSTRAINT Small'))).toMatchObject({ distinct: 5, outside: 3 })
     expect(await check(specification(body, 'INIT Init NEXT Next CONSTRAINT Small ACTION_CONSTRAINT Even'))).toMatchObject({ distinct: 3 })
   })
 
-  /** `Short` says what reads little of a state, and `Plain` the same so that all of it is read. */
+  /** Equivalent actions: the `Short` ones are optimized to partial reads, and the `Plain` ones read whole variables. */
   const twins = String.raw`VARIABLES x, seen
 Init == x = [i \in 1..3 |-> 0] /\ seen = {}
 Whole(f) == [i \in DOMAIN f |-> f[i]]
@@ -468,7 +471,7 @@ Plain == PlainAdd \/ PlainCut \/ PlainDrop \/ PlainGrow
 ShortSteps == [][Short]_<<x, seen>>
 PlainSteps == [][Plain]_<<x, seen>>`
 
-  it('has the same steps however little of the state they read', () => {
+  it('has the same steps with and without the partial-read optimizations', () => {
     const [short, plain] = ['NEXT Short PROPERTY PlainSteps', 'NEXT Plain PROPERTY ShortSteps'].map((one) =>
       check(specification(twins, `INIT Init ${one} CHECK_DEADLOCK FALSE`)),
     )
@@ -487,7 +490,7 @@ Reaches == <>(x = 1)`
   it.each([
     ['WF_<<x, y>>(Set(1))', 'holds'],
     ['WF_<<x, y>>(Next)', 'holds'],
-  ])('%s makes it happen', async (fair, verdict) => {
+  ])('%s makes the liveness property hold', async (fair, verdict) => {
     const model = specification(`${body}\nSpec == Init /\\ [][Next]_<<x, y>> /\\ ${fair}`, 'SPECIFICATION Spec PROPERTY Reaches')
     expect(await check(model)).toMatchObject({ verdict })
   })
@@ -500,19 +503,19 @@ Reaches == <>(x = 1)`
     ["WF_y(y' = 1 - y) /\\ WF_x(y = 0 /\\ Set(1))", "Next \\/ (x = 0 /\\ y' = 1 - y /\\ x' = x)", 'violated'],
     ["WF_y(x = 0 /\\ y' = 1 - y) /\\ SF_x(y = 0 /\\ Set(1))", "Next \\/ (x = 0 /\\ y' = 1 - y /\\ x' = x)", 'holds'],
     ['WF_<<x, y>>(Next) /\\ <>[][Set(1)]_<<x, y>>', "Next \\/ (x = 0 /\\ y' = 1 - y /\\ x' = x)", 'holds'],
-    // Nothing ever sets x to 2, though that stays possible: no execution is fair.
+    // Set(2) is always enabled but never taken, so no behaviour is fair.
     ['WF_<<x, y>>(Set(2))', 'Next', 'inconclusive'],
-  ])('%s counts for its steps, which are no alternatives of %s', async (fair, next, verdict) => {
+  ])('%s applies although it does not match the subactions of %s', async (fair, next, verdict) => {
     const model = specification(`${body}\nSpec == Init /\\ [][${next}]_<<x, y>> /\\ ${fair}`, 'SPECIFICATION Spec PROPERTY Reaches')
     expect(await check(model)).toMatchObject({ verdict })
   })
 })
 
 it.each([
-  // Nothing is fair to a step that is possible forever and never taken.
+  // A!Tick is always enabled but never taken, so no behaviour is fair.
   ['A!Tick', 'inconclusive'],
   ['B!Tick', 'holds'],
-])('fairness for the step %s of an instance says nothing of another one', (fair, verdict) => {
+])('fairness of %s does not apply to the same action of another instance', (fair, verdict) => {
   const body = `VARIABLES a, b
 A == INSTANCE Clock WITH t <- a, u <- b
 B == INSTANCE Clock WITH t <- b, u <- a
@@ -524,7 +527,7 @@ Reaches == <>(b = 1)`
   expect(check(specification(body, 'SPECIFICATION Spec PROPERTY Reaches CHECK_DEADLOCK FALSE', clock)).verdict).toBe(verdict)
 })
 
-it('an ENABLED that has no value leaves the step alone that it is asked in, where nobody needs it', () => {
+it('an error in an unused ENABLED argument does not corrupt the next state', () => {
   const body = `VARIABLES x, y
 Bad == x' = Head(<<>>) /\\ y' = 0
 Either(S, b) == (\\E n \\in S : n = 1) \\/ b
@@ -534,7 +537,7 @@ Same == x = y`
   expect(check(specification(body, 'INIT Init NEXT Next INVARIANT Same'))).toMatchObject({ verdict: 'holds', distinct: 2 })
 })
 
-it('[](P => []P) is about one P, not about another one of that name in an instance', () => {
+it('[](P => []P) is not confused by a different P in an instance', () => {
   const body = `VARIABLE x
 M == INSTANCE Other
 P == x = 0
@@ -548,7 +551,7 @@ Mixed == [](P => M!Stays)`
   expect(() => check(of('Mixed'))).toThrow('Test.tla:9:13: this formula behind [] is not supported')
 })
 
-it('what a property or fairness says of each element of an empty set is true', async () => {
+it('properties and fairness quantified over an empty set are true', async () => {
   const body = `CONSTANT P
 VARIABLE x
 Init == x = 0
@@ -560,7 +563,7 @@ Reaches == \\A p \\in P : <>(x = p)`
   expect([await verdict('{}'), await verdict('{1}')]).toEqual(['holds', 'holds'])
 })
 
-describe('refused is', () => {
+describe('an invalid configuration is rejected', () => {
   const body =
     "VARIABLES x, y\nInit == x = 0 /\\ y = 0\nNext == x' = 1 - x\nP == <>[]<>(x = 0)\nSpec == Init /\\ [][Next]_x\nQ == \\A n \\in 0..x : x = n ~> x = 0"
   it.each([

@@ -1,6 +1,6 @@
 /**
- * The specifications of the TLA+ community (github.com/tlaplus/Examples) with the results and counts that were published for them. They are no
- * part of this project: the tests run where the folder is there, which `TLA_EXAMPLES` names. EFFORT=10 adds those that take longer than ten seconds.
+ * Compares our results with those published for github.com/tlaplus/Examples. The examples are not in this repository, so the tests run only
+ * if the folder named by `TLA_EXAMPLES` exists. EFFORT=10 adds those that take over ten seconds.
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -19,22 +19,22 @@ interface Published {
 
 const folder = process.env['TLA_EXAMPLES'] ?? '../shared/tla/examples'
 const list = join(folder, 'expected.json')
-/** Of those whose result is unknown, nothing was published. */
+/** Examples without a published result are skipped. */
 const examples = existsSync(list)
   ? (JSON.parse(readFileSync(list, 'utf8')) as Published[]).filter(({ result }) => result !== 'unknown')
   : []
 
-/** Refused, with what is missing. */
+/** Unsupported examples, with the expected error. */
 const refused: Readonly<Record<string, string>> = {
   'DieHard/MCDieHardest': 'TLCGet("config") is not supported',
   'SpecifyingSystems/RealTime/MCRealTimeHourClock': 'temporal formulas inside one another are not supported here',
   'bcastFolklore/bcastFolklore': 'this formula behind [] is not supported',
 }
-/** Their published success says nothing: a VIEW does not tell all states apart, or no execution is fair, which leaves liveness open. */
+/** Published as successes but inconclusive here, because a VIEW merges states or no behaviour is fair. */
 const open = ['FiniteMonotonic/MCDistributedReplicatedLog', 'FiniteMonotonic/MCReplicatedLog']
-/** TLC may come to a state on a longer path first where several of its workers search, and was one level deeper. */
+/** Their published depth is one greater: with several workers, TLC may first reach a state by a longer path. */
 const deeper = ['MultiCarElevator/ElevatorSafetySmall', 'Prisoners_Single_Switch/PrisonerLightUnknown', 'ewd840/EWD840']
-/** Processor seconds of those that take more than ten. */
+/** The CPU seconds of the examples that take more than ten. */
 const long: Readonly<Record<string, number>> = {
   'Bakery-Boulangerie/MCBakery': 21,
   'Bakery-Boulangerie/MCBoulanger': 71,
@@ -54,7 +54,7 @@ const long: Readonly<Record<string, number>> = {
   'dijkstra-mutex/DijkstraMutex.toolbox/LSpec-model/MC': 41,
   'dijkstra-mutex/DijkstraMutex.toolbox/Safety-4-processors/MC': 15,
 }
-/** They are not searched here. Those that hold have been searched to their end by themselves. */
+/** Examples too large to run here. Those that hold were checked in separate runs. */
 const untried: Readonly<Record<string, string>> = {
   'CoffeeCan/CoffeeCan3000Beans':
     'holds, after 12 minutes; what remains in memory of 4,504,500 initial states would leave the others too little memory',
@@ -80,7 +80,7 @@ describe.runIf(examples.length > 0)('published results of', () => {
     }
     const { verdict, distinct, depth } = await run()
     expect(verdict).toBe(open.includes(name) ? 'inconclusive' : published.result === 'success' ? 'holds' : 'violated')
-    // Without a behaviour, nothing was counted.
+    // A specification without a behaviour has no state count.
     if (!published.distinct) return
     expect(distinct).toBe(published.distinct)
     expect(depth).toBe((published.depth ?? 0) - (deeper.includes(name) ? 1 : 0))

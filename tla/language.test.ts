@@ -1,4 +1,4 @@
-/** The language, construct by construct: each line is an assumption that TLC accepts, too. */
+/** Tests of each language construct, as assumptions that TLC also accepts. */
 import { describe, expect, it } from 'vitest'
 import { check } from '../checker/index.ts'
 import { specification } from './testing/specification.ts'
@@ -20,7 +20,7 @@ Parts == /\\ N = 3
 Part(n) == /\\ (n = 3 /\\ n > 3)
 `
 
-describe('true is', () => {
+describe('an assumption holds', () => {
   it.each([
     // Numbers
     '2 + 3 * 4 = 14',
@@ -87,17 +87,17 @@ describe('true is', () => {
     'Twice(Tail, <<1, 2, 3>>) = <<3>>',
     'Twice(-., 2) = 2 /\\ Append(<<>>, "+") = <<"+">>',
     'Sum({1, 2, 3}) = 6',
-    // Each call sees the n and the Op of its own.
+    // Each call must see its own n and Op.
     'Deep(LAMBDA x : x, 1) = 1 /\\ Deep(LAMBDA x : x, 3) = 11',
     'FoldSet(+, 0, 1..4) = 10',
     'FoldLeft(LAMBDA x, y : x - y, 10, <<1, 2>>) = 7',
     'LET x == 3 y == x + 1 F(z) == z * y IN F(x) = 12',
     'LET f[n \\in 0..5] == IF n = 0 THEN 0 ELSE n + f[n - 1] IN f[5] = 15',
     'Parts!1 /\\ ~Parts!2 /\\ ~Part(3)!1',
-    // Choice is the same each time
+    // CHOOSE is deterministic
     '(CHOOSE x \\in 1..9 : x > 3) = (CHOOSE x \\in 1..9 : x > 3)',
     '(CHOOSE x \\in {a, b} : x # a) = b',
-    // Model values are like nothing else
+    // A model value equals only itself
     'a # b /\\ a # 1 /\\ a # "a" /\\ a \\notin {1, 2}',
     // Bags
     'SetToBag({a}) (+) SetToBag({a, b}) = (a :> 2 @@ b :> 1)',
@@ -106,12 +106,12 @@ describe('true is', () => {
     'SubBag(a :> 2) = {EmptyBag, (a :> 1), (a :> 2)} /\\ BagOfAll(LAMBDA x : 0, SetToBag({a, b})) = (0 :> 2)',
     'IsABag(a :> 1) /\\ ~IsABag(a :> 0) /\\ BagIn(a, a :> 1) /\\ ~BagIn(b, a :> 1) /\\ BagToSet(a :> 2) = {a}',
     '(a :> 1) \\sqsubseteq (a :> 2) /\\ ~((a :> 2) \\sqsubseteq (a :> 1))',
-    // Modules whose names differ in meaning
+    // Modules with clashing names
     'D!IsStronglyConnected([node |-> {1, 2}, edge |-> {<<1, 2>>, <<2, 1>>}]) /\\ ~D!AreConnectedIn(2, 1, [node |-> {1, 2}, edge |-> {<<1, 2>>}])',
     'D!IsTreeWithRoot([node |-> 1..3, edge |-> {<<2, 1>>, <<3, 1>>}], 1) /\\ ~D!IsTreeWithRoot([node |-> 1..3, edge |-> {<<2, 1>>}], 1)',
     'U!ConnectedComponents([node |-> 1..3, edge |-> {{1, 3}}]) = {{1, 3}, {2}}',
     'U!SimplePath([node |-> {1, 2}, edge |-> {{1, 2}}]) = {<<1>>, <<2>>, <<1, 2>>, <<2, 1>>}',
-    // Community modules, as they define them
+    // Community modules
     'Remove(<<1, 2, 1>>, 1) = <<2>> /\\ RemoveFirst(<<1, 2, 1>>, 1) = <<2, 1>>',
     'RemoveFirstMatch(<<1, 2, 3>>, LAMBDA x : x > 1) = <<1, 3>> /\\ RemoveAt(<<1, 3>>, 2) = <<1>>',
     'ReplaceAll(<<1, 2, 1>>, 1, 5) = <<5, 2, 5>> /\\ ReplaceAt(<<1, 3>>, 2, 2) = <<1, 2>>',
@@ -147,7 +147,7 @@ describe('true is', () => {
     'Print("what", 1) = 1 /\\ PrintT("what") /\\ TLCEval(1..2) = {1, 2}',
     // The environment
     'atoi("12") = 12 /\\ "PATH" \\in DOMAIN IOEnv',
-    // Signs that mean the same
+    // Alternative and Unicode symbols
     'SetToBag({a}) \\oplus SetToBag({a}) = (a :> 2) /\\ SetToBag({a}) ⊖ SetToBag({a}) = EmptyBag',
     '∀ x ∈ 1‥3 : x ≤ 3 ∧ x ÷ 4 = 0 ∧ x ∉ {4} ⇒ ¬(x = 4)',
     // Precedence and layout
@@ -170,13 +170,13 @@ describe('true is', () => {
     expect(await check(model)).toMatchObject({ verdict: 'holds' })
   })
 
-  it('nothing that is false', async () => {
+  it('unless it is false', async () => {
     const model = specification('ASSUME 1 = 2', '')
     await expect(async () => check(model)).rejects.toThrow(/^model Test: Test\.tla:3:8: this assumption is false/)
   })
 })
 
-describe('what cannot be evaluated', () => {
+describe('errors', () => {
   it.each([
     ['1 = "a"', '3:8: 1 (number) cannot be compared with "a" (string)'],
     ['1..100 = 5', '3:8: 1..100 (set) cannot be compared with 5 (number)'],
@@ -210,7 +210,7 @@ describe('what cannot be evaluated', () => {
     ['LET S == INSTANCE SVG IN S!Group(<<>>, <<>>) = 0', '3:33: Group is not supported; show --html draws traces'],
     ['JsonSerialize("x", 1)', '3:8: JsonSerialize is not supported; --out saves the trace of a violation as JSON'],
     ['FoldSet(\\cdot, TRUE, {TRUE})', '3:8: \\cdot joins actions, and cannot be primed or be an argument'],
-  ])('%s is told with its place', async (assumption, message) => {
+  ])('evaluating %s fails with a source location', async (assumption, message) => {
     await expect(async () => check(specification(`ASSUME ${assumption}`, ''))).rejects.toThrow(`Test.tla:${message}`)
   })
 
@@ -233,7 +233,7 @@ describe('what cannot be evaluated', () => {
     ['x == [a |-> 1, a |-> 2]', '3:16: a is there twice'],
     ['F(n) == F(n - 1)', '3:1: F uses itself; announce it with RECURSIVE'],
     ['VARIABLE IF', '3:10: expected the name of a variable, found IF'],
-  ])('%s is refused', (text, message) => {
+  ])('parsing %s fails with a source location', (text, message) => {
     expect(() => specification(text, '')).toThrow(`Test.tla:${message}`)
   })
 })

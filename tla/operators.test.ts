@@ -1,4 +1,4 @@
-/** Operators whose arguments or bodies are about steps or executions, and names that would be passed over. */
+/** Tests of operators with action-level or temporal arguments, and of name errors. */
 import { describe, expect, it } from 'vitest'
 import { check } from '../checker/index.ts'
 import { specification } from './testing/specification.ts'
@@ -11,7 +11,7 @@ Safe == Init /\\ [][Next]_x
 Spec == Safe /\\ WF_x(Next)
 `
 
-describe('a property of steps', () => {
+describe('an action property', () => {
   const recursive = (end: string) => `RECURSIVE Same(_, _)\nSame(a, n) == IF n = 0 THEN ${end} ELSE Same(a, n - 1)`
   it.each([
     ['a recursive operator', recursive("a' = a"), 'Same(x, 2)'],
@@ -29,7 +29,7 @@ describe('a property of steps', () => {
       "Do(LAMBDA v : v' = v, x, 2)",
     ],
     ['an operator that goes through a set', "Same(a) == \\A i \\in {1} : a' = a", 'Same(x)'],
-  ])('has its argument primed by %s', (_, definitions, same) => {
+  ])('primes an argument through %s', (_, definitions, same) => {
     const model = specification(
       `${counter}${definitions}\nStill == [][${same}]_x\nMoves == [][~(${same})]_x`,
       'SPECIFICATION Spec PROPERTY Still Moves',
@@ -41,12 +41,12 @@ describe('a property of steps', () => {
   it.each([
     ['Next \\cdot Next', 'violated'],
     ['Next \\cdot Next \\cdot Next \\cdot Next', 'holds'],
-  ])('may be a composition: %s', (action, verdict) => {
+  ])('can be a composition: %s', (action, verdict) => {
     expect(check(specification(`${counter}P == [][${action}]_x`, 'SPECIFICATION Spec PROPERTY P')).verdict).toBe(verdict)
   })
 })
 
-describe('states are found', () => {
+describe('the reachable states are found', () => {
   it.each([
     [
       'behind a recursive guard',
@@ -99,7 +99,7 @@ describe('states are found', () => {
   })
 })
 
-describe('what happens in the end', () => {
+describe('liveness', () => {
   it.each([
     ['Safe /\\ (1 < 2 => WF_x(Next))', '<>(x = 2)', 'holds'],
     ['Safe /\\ (2 < 1 => WF_x(Next))', '<>(x = 2)', 'violated'],
@@ -110,18 +110,18 @@ describe('what happens in the end', () => {
     ['Spec', 'Both(<>(x = 1), <>(x = 7))', 'violated'],
     ['Spec', 'x = 0 => <>(x = 2)', 'holds'],
     ['Spec', '[](x = 1 => <>(x = 7))', 'violated'],
-  ])('with %s, %s: %s', (spec, property, verdict) => {
+  ])('with %s, checking %s: %s', (spec, property, verdict) => {
     const model = specification(`${counter}Both(p, q) == p /\\ q\nS == ${spec}\nP == ${property}`, 'SPECIFICATION S PROPERTY P')
     expect(check(model).verdict).toBe(verdict)
   })
 
-  it('is refused where a specification promises more than fairness', () => {
+  it('rejects a specification whose fairness depends on the initial state', () => {
     const model = specification(`${counter}S == Safe /\\ (x = 0 => WF_x(Next))`, 'SPECIFICATION S')
     expect(() => check(model)).toThrow('Test.tla:9:15: S may promise fairness')
   })
 })
 
-it('a module may have PlusCal with its translation, and theorems', () => {
+it('accepts a module with translated PlusCal and theorems', () => {
   const algorithm = '(* --algorithm count { variable x = 0; { while (TRUE) { x := (x + 1) % 3 } } } *)'
   const text = `${algorithm}\n\\* BEGIN TRANSLATION${counter}\\* END TRANSLATION\nLow == x < 3\nTHEOREM Spec => []Low\n  BY DEF Spec`
   expect(check(specification(text, 'SPECIFICATION Spec INVARIANT Low ACTION-CONSTRAINT Next'))).toMatchObject({
@@ -130,7 +130,7 @@ it('a module may have PlusCal with its translation, and theorems', () => {
   })
 })
 
-describe('names are not passed over', () => {
+describe('invalid names are reported', () => {
   const others = { One: 'Inv == FALSE', Other: 'Inv == TRUE', Alike: 'Inv == FALSE', Sized: 'CONSTANT Size\nIsLarge == Size > 1' }
 
   it.each([
@@ -143,7 +143,7 @@ describe('names are not passed over', () => {
     expect(() => check(specification(`${counter}${text}`, `SPECIFICATION Spec ${configuration}`, others))).toThrow(message)
   })
 
-  it('where two modules define one, unless they do so alike', () => {
+  it('when two extended modules define a name differently, or a module is missing', () => {
     const extending = (...names: string[]) => check(specification(counter, 'SPECIFICATION Spec INVARIANT Inv', others, { Test: names }))
     expect(() => extending('One', 'Other')).toThrow('Other.tla:3:8: Inv is defined at One.tla:3:8 already')
     expect(extending('One', 'Alike').verdict).toBe('violated')

@@ -1,11 +1,11 @@
-/** Random operators that use each other and prime their arguments, against what they come to when the arguments are put in. */
+/** Compares random mutually recursive operators that prime their arguments with evaluation by substitution. */
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { check } from '../checker/index.ts'
 import { effort } from '../core/testing/effort.ts'
 import { specification } from './testing/specification.ts'
 
-/** A number, in a step from `now` to `next`. */
+/** A numeric expression, as a function of the current and next value of x. */
 type InStep = (now: number, next: number) => number
 
 interface Invocation {
@@ -48,7 +48,7 @@ const body = fc.oneof(
   further.map((one): Written => ({ ...sum(one, one), text: `(LET v == ${one.text} IN v + v)` })),
 )
 
-it('recursive operators mean the same in Next and in a property of steps', () => {
+it('recursive operators have the expected value in Next and in an action property', () => {
   fc.assert(
     fc.property(fc.array(fc.tuple(end, body), { minLength: 3, maxLength: 3 }), fc.nat(2), fc.nat(2), (operators, first, second) => {
       const of: Invocation['of'] = (operator, a, b, n) =>

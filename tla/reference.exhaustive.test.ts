@@ -1,7 +1,7 @@
 /**
- * Random specifications, checked and tried state by state.
+ * Compares the checker with the reference interpreter on random specifications.
  *
- * FUZZ_SEED=7 EFFORT=50 npx vitest run tla/reference.exhaustive.test.ts   looks further.
+ * For a longer run: FUZZ_SEED=7 EFFORT=50 npx vitest run tla/reference.exhaustive.test.ts
  */
 import { describe, expect, it } from 'vitest'
 import { check } from '../checker/index.ts'
@@ -13,11 +13,11 @@ import { specification } from './testing/specification.ts'
 
 const first = Number(process.env['FUZZ_SEED'] ?? 1) * 1_000_000
 const perTest = 10
-/** The reference tries each state after each. */
+/** The reference is quadratic in the number of states. */
 const statesMax = 130
 
-describe('a random specification has the states, steps and executions that its formulas allow', () => {
-  it.each(Array.from({ length: effort(4) }, (_, i) => first + i * perTest))('%i and the next', (seed) => {
+describe('random specifications match the reference interpreter', () => {
+  it.each(Array.from({ length: effort(4) }, (_, i) => first + i * perTest))('ten seeds from %i', (seed) => {
     for (let at = seed; at < seed + perTest; at++) {
       const drawn = randomSpecification(seeded(at))
       const reference = new Reference(`---- MODULE Test ----\n${drawn.text}\n====`)
@@ -36,7 +36,7 @@ function expected({ promises }: RandomSpecification, reference: Reference): Reco
   ]
   const verdict = (isSo: boolean): string => (isSo ? 'holds' : 'violated')
   const without = all.filter((state) => !holding.has(state))
-  // Where no execution keeps the promises, nothing is said of any.
+  // If no behaviour is fair, liveness is inconclusive.
   const ofFair = (isSo: boolean): string => (reference.canStay(all, () => true, promises) ? verdict(isSo) : 'inconclusive')
   return {
     levels: levels.map(({ length }) => length),
@@ -56,7 +56,7 @@ function expected({ promises }: RandomSpecification, reference: Reference): Reco
   }
 }
 
-/** @param isInstance whether it is checked through an instance whose variables have other names */
+/** @param isInstance whether to check it through an INSTANCE that renames the variables */
 function found({ text, variables }: RandomSpecification, isInstance: boolean): Record<string, unknown> {
   const names = ['Spec', 'Typed', 'Always', 'Stepwise', 'Again', 'Unsettled', 'Finally', 'Leads']
   const around = [

@@ -1,4 +1,4 @@
-/** Formulas that look like those for which there are shortcuts, but mean something else. Each is held against one that says the same more plainly. */
+/** Tests of formulas that resemble the patterns that the compiler optimizes, but differ in meaning. */
 import { describe, expect, it } from 'vitest'
 import { check } from '../checker/index.ts'
 import { specification } from './testing/specification.ts'
@@ -30,7 +30,7 @@ function found(body: string, configuration: string, extended: readonly string[] 
   return { verdict, levels }
 }
 
-describe('an action has the same steps as its twin', () => {
+describe('an action has the same steps as an equivalent plain one', () => {
   it.each([
     [
       'with two quantifiers that bind one name',
@@ -67,7 +67,7 @@ Other == Init /\ [][Twin]_<<x, y>>`
   })
 })
 
-describe('where x goes from 0 to 1, violated is a property', () => {
+describe('when x goes from 0 to 1, the checker finds a violation of a property', () => {
   const mutual = 'RECURSIVE A(_), B(_)\nA(n) == IF n = 0 THEN x ELSE B(n - 1)\nB(n) == A(n)'
   it.each([
     ['that ENABLED remains true', 'Can == ENABLED Next', '[](Can => []Can)'],
@@ -94,7 +94,7 @@ Property == ${property}`
   })
 })
 
-describe('fairness promises nothing for an action that only looks like one of Next', () => {
+describe('fairness does not apply to an action that differs from a subaction of Next', () => {
   it.each([
     ['by its guard', tla`\E t \in {1} : A(t)`, tla`WF_x(\E t \in {1} \ {x + 1} : A(t))`, tla`WF_x(\E t \in {1} \ {x} : A(t))`],
     [
@@ -117,7 +117,7 @@ Comes == <>(x = 1)`
   })
 })
 
-describe('x counts up to 3', () => {
+describe('name resolution lets x count to 3', () => {
   const counting = (test: string): string => tla`Next == ${test} /\ x' = x + 1`
   it.each([
     [
@@ -141,7 +141,7 @@ describe('x counts up to 3', () => {
     expect(found(body, `CONSTANTS ${constants} INIT Init NEXT Next`, extended).levels).toEqual([1, 1, 1, 1])
   })
 
-  it('as does an instance, whose definitions are read inside and outside of ENABLED', () => {
+  it("when an instance's definitions are used inside and outside ENABLED", () => {
     const body = `VARIABLE x Init == x = 0 ${counting('x < 3')} I == INSTANCE Grows WITH v <- x + 1 May == I!May Refines == I!Spec`
     expect(found(body, 'INIT Init NEXT Next INVARIANT May PROPERTY Refines')).toEqual({ verdict: 'holds', levels: [1, 1, 1, 1] })
   })
@@ -153,7 +153,7 @@ it.each([
   ['for each element of a set that is an argument', 'LET All(S) == \\A i \\in S : <>(x = i) IN All(2..3)', ''],
   ['whose one disjunct is a conjunction', '\\/ []<>(x = 7) /\\ []<><<Next>>_x', ''],
   ['with a set that its first conjunct rules out', '[]Guarded', 'INVARIANT Guarded'],
-])('violated is a property %s', (_, property, configuration) => {
+])('finds a violation of a property %s', (_, property, configuration) => {
   const body = tla`VARIABLE x
 Next == x' = (x + 1) % 3
 Spec == x \in 0..1 /\ [][Next]_x /\ WF_x(Next)
@@ -164,7 +164,7 @@ Property == ${property}`
   expect(found(body, `SPECIFICATION Spec PROPERTY Property ${configuration}`).verdict).toBe('violated')
 })
 
-it('one part of a symmetric property is checked without symmetry', () => {
+it('disables symmetry when only one part of a symmetric property is checked', () => {
   const body = tla`CONSTANT S VARIABLE x
 All == Permutations(S)
 Spec == x = [p \in S |-> 0] /\ [][\E p \in S : (\A q \in S : x[q] = 0) /\ x' = [x EXCEPT ![p] = 1]]_x
@@ -183,11 +183,11 @@ it.each([
     'FiniteSetsExt',
     tla`Cardinality(kSubset(2, 1..30)) = 435 /\ \A k \in -1..5 : kSubset(k, 1..4) = {s \in SUBSET (1..4) : Cardinality(s) = k}`,
   ],
-])('%s says that %s', (library, formula) => {
+])('in module %s, this holds: %s', (library, formula) => {
   expect(found(`ASSUME ${formula}`, '', [library]).verdict).toBe('holds')
 })
 
-describe('what the configuration replaces in a module', () => {
+describe('a module-scoped override', () => {
   const others = {
     Base: 'Limit == 1 IsSmall(n) == n \\in Nat',
     Counter: tla`VARIABLE x Next == x < Limit /\ x' = x + 1`,
@@ -200,13 +200,13 @@ describe('what the configuration replaces in a module', () => {
   }
 
   it.each(['Limit <- [Base] Three', 'Limit <- [Counter] Three', 'Limit = [Counter] 3'])(
-    'may be from one that it extends: %s',
+    'can target an inherited definition: %s',
     (replaced) => {
       expect(run(replaced)).toMatchObject({ verdict: 'holds', distinct: 4 })
     },
   )
 
-  it.each(['Base', 'Counter', 'Naturals'])('may be built in: %s', (module) => {
+  it.each(['Base', 'Counter', 'Naturals'])('can target a built-in through %s', (module) => {
     expect(run(`Limit = [Base] 3 Nat <- [${module}] Few`)).toMatchObject({ verdict: 'violated', distinct: 3 })
   })
 
@@ -215,25 +215,25 @@ describe('what the configuration replaces in a module', () => {
     ['Next <- [Shell] Three', 'replaces Next in Shell, which has no such definition; name the module that defines it'],
     ['Limit <- [Naturals] Three', 'replaces Limit in Naturals, which has no such definition'],
     ['Limit <- [Counter] Three Limit = [Base] 2', 'replaces Limit in two ways'],
-  ])('is refused: %s', (replaced, message) => {
+  ])('is rejected if invalid: %s', (replaced, message) => {
     expect(() => run(replaced)).toThrow(message)
   })
 })
 
-it('modules of one name in different files are told apart', () => {
+it('distinguishes nested modules of the same name in different files', () => {
   const within = (name: string, limit: number): string =>
     `---- MODULE Inner ----\nLimit == ${limit}\n====\nLOCAL I == INSTANCE Inner\n${name} == I!Limit`
   const others = { High: within('Most', 5), Low: within('Least', 1) }
   expect(check(specification(tla`ASSUME Most = 5 /\ Least = 1`, '', others, { Test: ['High', 'Low'] })).verdict).toBe('holds')
 })
 
-it('a recursive operator that is LOCAL hides none of other modules', () => {
+it("a LOCAL recursive operator does not shadow another module's operator", () => {
   const others = { Open: 'h(n) == 100', Closed: 'RECURSIVE h(_) LOCAL h(n) == IF n = 0 THEN 0 ELSE 2 + h(n - 1) Twice(n) == h(n)' }
   const model = specification(tla`ASSUME h(1) = 100 /\ Twice(3) = 6`, '', others, { Test: ['Open', 'Closed'] })
   expect(check(model).verdict).toBe('holds')
 })
 
-describe('a part of a definition', () => {
+describe('a subexpression name such as Def!1', () => {
   const body = tla`VARIABLE x
 Begins == /\ x \in 0..1
           /\ x > 0
@@ -248,24 +248,24 @@ Claims == /\ <>(x = 3)
 Ends == Claims!1
 Deep == Steps(1)!1!1`
 
-  it('can give values to variables, and be temporal', () => {
+  it('can assign variables and can be temporal', () => {
     expect(found(body, 'SPECIFICATION Whole PROPERTY Ends')).toEqual({ verdict: 'holds', levels: [2, 1, 1] })
     expect(found(body, 'SPECIFICATION Unfair PROPERTY Ends').verdict).toBe('violated')
   })
 
-  it('does not change how a set is stored', () => {
+  it('does not change how a set variable is stored', () => {
     const sets = tla`VARIABLE s Init == s = {} Next == s' = s \cup {1} Both == s \subseteq {1} /\ s = {} First == Both!1 Second == Both!2`
     const { violations } = check(specification(sets, 'INIT Init NEXT Next INVARIANTS First Second'))
     expect(violations[0]?.trace.initial).toEqual({ s: '{}' })
   })
 
-  it('gives a step no argument where it is a guard', () => {
+  it('adds no step argument when used as a guard', () => {
     const guarded = tla`VARIABLE x Init == x = 0 Ok == (x' > 0 \/ x' = 7) /\ TRUE Next == x' = x + 1 /\ Ok!1 Zero == x = 0`
     const { violations } = check(specification(guarded, 'INIT Init NEXT Next INVARIANT Zero'))
     expect(violations[0]?.trace.steps).toMatchObject([{ action: 'Next', args: [] }])
   })
 
-  it('has parts itself', () => {
+  it('can be nested', () => {
     expect(found(body, 'SPECIFICATION Whole INVARIANT Deep')).toEqual({ verdict: 'violated', levels: [2, 1, 1] })
   })
 })
@@ -281,16 +281,16 @@ it.each([
 it.each([
   [tla`Init == y = x /\ x = 0 Inv == TRUE`, 'x is read before it has a value; give it one further up'],
   [tla`Init == x = 0 /\ y = 0 Inv == x' = 0`, "x' stands in a formula about one state"],
-])('%s is refused', (definitions, message) => {
+])('rejects a read of an unassigned variable: %s', (definitions, message) => {
   expect(() => found(`VARIABLES x, y Next == FALSE ${definitions}`, 'INIT Init NEXT Next INVARIANT Inv')).toThrow(message)
 })
 
-it('a choice that would be lost is refused', () => {
+it('rejects a nondeterministic choice to the right of =>', () => {
   const body = tla`VARIABLE x Init == x = 0 Next == x = 0 => x' \in {1, 2}`
   expect(() => found(body, 'INIT Init NEXT Next')).toThrow('chooses among next states behind =>')
 })
 
-it('a property that is asked for by its name is checked in all its parts', () => {
+it('selecting a property by name checks all its conjuncts', () => {
   const body = tla`VARIABLE x Spec == x = 0 /\ [][x' = (x + 1) % 3]_x Safe == [](x < 9) /\ [](x < 2) Other == [](x < 1)`
   const result = check(specification(body, 'SPECIFICATION Spec PROPERTIES Safe Other'), { properties: ['Safe'] })
   expect(result).toMatchObject({ verdict: 'violated', unchecked: ['Other', 'noDeadlock'] })

@@ -1,4 +1,4 @@
-/** SYMMETRY of configurations: one state is explored for all that are alike but for the names of model values. */
+/** Tests of SYMMETRY, which explores one state per orbit under permutations of model values. */
 import { describe, expect, it } from 'vitest'
 import { check, type Model, type Trace } from '../checker/index.ts'
 import { program } from '../checker/language/program.ts'
@@ -6,7 +6,7 @@ import { isUserError } from '../core/errors.ts'
 import { replay } from '../traces/document/replay.ts'
 import { specification } from './testing/specification.ts'
 
-/** Whoever is in `P` asks others, who answer; `last` forgets all but the one who was asked last. */
+/** Processes in `P` send each other requests. The domain of `last` shrinks to the latest recipient. */
 const asking = String.raw`CONSTANTS P, p1, p2
 VARIABLES sent, count, last, held
 Message == [from : P, to : P]
@@ -60,7 +60,7 @@ describe('SYMMETRY', () => {
     ['p1, p2, p3', ''],
     ['p1, p2, p3', 'INVARIANT Known'],
     ['p1, p2, p3', 'INVARIANT Counted'],
-  ])('of {%s} stands for every state, also with %s', (names, invariant) => {
+  ])('over {%s} represents every state, with the configuration %s', (names, invariant) => {
     const model = asked(`SYMMETRY All ${invariant}`, names)
     const [whole, reduced] = [check(model, { symmetry: false }), check(model)]
     expect(whole).toMatchObject({ symmetry: null, unreduced: null })
@@ -72,25 +72,25 @@ describe('SYMMETRY', () => {
     ['Known', true],
     ['Few', true],
     ['Paired', true],
-    // These may be symmetric, but only what they say of states shows it.
+    // The syntactic check cannot prove these symmetric.
     ['Counted', false],
     ['Sized', false],
     ['Listed', false],
     ['Spelt', false],
     ['InTurn', false],
     ['FromFirst', false],
-  ])('is known from how %s is written: %s', (invariant, isCertain) => {
+  ])('the syntactic check on %s returns %s', (invariant, isCertain) => {
     expect(program(asked(`SYMMETRY All INVARIANT ${invariant}`)).symmetry?.().isCertain).toBe(isCertain)
   })
 
-  it('leaves counterexamples as short as ever, and paths of the specification', () => {
+  it('yields shortest counterexamples that replay', () => {
     const model = asked('SYMMETRY All INVARIANT Few')
     const [trace] = check(model).violations.map((violation) => violation.trace)
     expect(trace?.steps).toHaveLength(2)
     expect(replay(model, trace as Trace).finding).toMatchObject({ property: 'Few' })
   })
 
-  it('is left aside where it is none, and where a property is about whole executions, which the result tells', () => {
+  it('is disabled, with a reason, for an asymmetric specification or a liveness property', () => {
     const [wrong, whole] = [asked('SYMMETRY All', 'p1, p2, p3', 'Partly'), asked('SYMMETRY All PROPERTY Answered')]
     expect(check(wrong)).toMatchObject({
       distinct: check(wrong, { symmetry: false }).distinct,
@@ -105,7 +105,7 @@ describe('SYMMETRY', () => {
   })
 
   it.each([
-    // None of the explored states violates it.
+    // No representative state violates this invariant.
     ['an invariant names a model value', 'SYMMETRY All INVARIANT InTurn', 'property InTurn is not the same after p1 and p2'],
     ['an invariant does so to tell what a set can have', 'SYMMETRY All INVARIANT FromFirst', 'sent is expected to have'],
     ['a function begins with some of them', 'SYMMETRY All', 'last begins with a value at p2, but not at p3', 'Partly'],
@@ -113,7 +113,7 @@ describe('SYMMETRY', () => {
     ['it is not about model values', 'SYMMETRY Strings', 'SYMMETRY Strings is not supported'],
     ['it is no set', 'SYMMETRY Seven', 'SYMMETRY Seven is not supported'],
     ['there is none', '', 'model Test declares no SYMMETRY'],
-  ])('is refused where %s', (_, configuration, message, init = 'Init') => {
+  ])('is rejected when %s', (_, configuration, message, init = 'Init') => {
     expect(refusal(asked(configuration, 'p1, p2, p3', init))).toContain(message)
   })
 })

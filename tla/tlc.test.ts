@@ -1,4 +1,4 @@
-/** The expected documents have the form of those that TLC wrote for such specifications. */
+/** The expected documents follow the format of TLC's output for similar specifications. */
 import { describe, expect, it } from 'vitest'
 import { check, defineModel, type Trace } from '../checker/index.ts'
 import { cell } from '../checker/language/slots.ts'
@@ -34,7 +34,7 @@ const add = (n: string): object => ({
 const start = [1, { turn: 0, seen: { a: [], b: [] } }]
 
 describe('a trace for TLC', () => {
-  it('has numbered states, and steps with their place in the module', () => {
+  it('has numbered states and the source location of each action', () => {
     const [second, third] = [
       [2, { turn: 1, seen: { a: [0], b: [] } }],
       [3, { turn: 2, seen: { a: [0, 1], b: [] } }],
@@ -51,7 +51,7 @@ describe('a trace for TLC', () => {
     })
   })
 
-  it('ends with a step back where it goes round for ever', () => {
+  it('ends with a step back to an earlier state for a lasso', () => {
     const { counterexample } = written('SPECIFICATION Fair PROPERTY Ends') as {
       counterexample: { action: unknown[][]; state: unknown[][] }
     }
@@ -61,7 +61,7 @@ describe('a trace for TLC', () => {
     expect(state).toContainEqual(action.at(-1)?.[2])
   })
 
-  it('repeats the last action where nothing happens any more, and has none at the beginning', () => {
+  it('uses UnnamedAction for stuttering in the initial state', () => {
     const unnamed = {
       name: 'UnnamedAction',
       location: { beginLine: 0, beginColumn: 0, endLine: 0, endColumn: 0, module: '--TLA+ BUILTINS--' },
@@ -71,7 +71,7 @@ describe('a trace for TLC', () => {
     })
   })
 
-  it('is refused of a model that is no specification', () => {
+  it('is rejected for a model that is not a TLA+ specification', () => {
     const model = defineModel({
       name: 'switch',
       about: 'A switch',

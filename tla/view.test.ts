@@ -1,11 +1,11 @@
-/** VIEW, held against a breadth-first search that does in plain code what TLC says of it. */
+/** Compares VIEW with a plain breadth-first search that follows TLC's semantics. */
 import { describe, expect, it } from 'vitest'
 import { requireKeepable } from '../checker/check.ts'
 import { check, program } from '../checker/index.ts'
 import { replay } from '../traces/document/replay.ts'
 import { specification } from './testing/specification.ts'
 
-/** Two hands that go round, and how often they were moved. What a view leaves out can matter later: `Jump` depends on it. */
+/** Two clock hands and a move counter. `Jump` depends on the counter, which some views omit. */
 const clock = String.raw`CONSTANTS P, a, b, moves
 VARIABLES x, y, n
 Init == x = 0 /\ y \in {0, 1} /\ n = 0
@@ -47,8 +47,8 @@ interface Explored {
 }
 
 /**
- * A state counts unless one with the same view was found before. One that the constraint leaves out is judged, and no more. Steps are judged
- * wherever they lead.
+ * The reference search. It skips a state whose view was already seen, checks but does not expand states outside the constraint, and checks
+ * every step.
  */
 function explored(view: (state: State) => unknown, keeps: (state: State) => boolean, moves: number): Explored {
   const seen = new Set<string>()
@@ -89,7 +89,7 @@ const given = (moves: number): string => `CONSTANTS P = {a, b} a = a b = b moves
 
 describe('VIEW', () => {
   it.each(Object.entries(views).flatMap(([name, view]) => [[name, '', view] as const, [name, 'CONSTRAINT Early', view] as const]))(
-    '%s %s leaves the states and finds the violations that TLC does, on paths of the specification',
+    "%s %s matches the reference's counts and violations, with replayable traces",
     (name, constraint, view) => {
       const { violated, ...counts } = explored(view, constraint === '' ? always : early, 12)
       const configuration = `${given(12)} SPECIFICATION Spec VIEW ${name} ${constraint}`
@@ -103,7 +103,7 @@ describe('VIEW', () => {
     },
   )
 
-  it('tells the same states apart by a variable as by an expression that has its value', () => {
+  it('gives the same states for a tuple of variables and an equivalent record', () => {
     const body = String.raw`VARIABLES f, s, n
 Init == f = <<0, 0>> /\ s = {} /\ n = 0
 Next == /\ n' = n + 1
@@ -118,12 +118,12 @@ Values == [f |-> f, s |-> s]`
     expect(one).toMatchObject({ verdict: 'holds', levels: other?.levels, distinct: 180 })
   })
 
-  it('makes what grows without end finite', () => {
+  it('makes an unbounded state space finite', () => {
     const { levels } = explored(views['Hands'] as (state: State) => unknown, always, Number.POSITIVE_INFINITY)
     expect(check(specification(clock, `${given(1_000_000_000)} SPECIFICATION Spec VIEW Hands`))).toMatchObject({ verdict: 'holds', levels })
   })
 
-  it('leaves properties of whole executions open, which a depth-first search of all states decides', () => {
+  it('leaves liveness inconclusive, unless a depth-first search ignores the VIEW', () => {
     const model = specification(clock, `${given(12)} SPECIFICATION Spec PROPERTY Ends VIEW Hands`)
     expect(check(model)).toMatchObject({
       verdict: 'inconclusive',
@@ -132,12 +132,12 @@ Values == [f |-> f, s |-> s]`
     expect(check(model, { strategy: 'dfs' })).toMatchObject({ verdict: 'holds', alikeBy: null })
   })
 
-  it('tells too few states apart for a search that is kept', () => {
+  it('rejects checkpointing when the configuration has a VIEW', () => {
     const model = specification(clock, `${given(12)} SPECIFICATION Spec VIEW Hands`)
     expect(() => requireKeepable(program(model), {})).toThrow('--disk and --resume do not support VIEW Hands')
   })
 
-  it('is not combined with SYMMETRY, as the result says', () => {
+  it('disables SYMMETRY and reports the reason', () => {
     const configuration = `${given(12)} SPECIFICATION Spec VIEW Hands`
     const { distinct } = check(specification(clock, configuration))
     expect(check(specification(clock, `${configuration} SYMMETRY All`))).toMatchObject({

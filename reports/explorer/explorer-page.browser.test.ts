@@ -36,7 +36,7 @@ const hostileModel: Model = defineModel({
   properties: (on) => ({ [hostile]: on.always(hostile, (s) => s.x['n'] === 0 || hostile) }),
 })
 
-describe.skipIf(browserProgram === null)(`the page of the explorer${browserProgram === null ? ` (skipped: ${browserRemedy})` : ''}`, () => {
+describe.skipIf(browserProgram === null)(`the explorer page${browserProgram === null ? ` (skipped: ${browserRemedy})` : ''}`, () => {
   let browser: Browser
   beforeAll(async () => {
     browser = await startBrowser()

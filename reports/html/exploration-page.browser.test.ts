@@ -44,7 +44,7 @@ describe('the exploration view', () => {
   })
 })
 
-describe.skipIf(browserProgram === null)(`the view of it${browserProgram === null ? ` (skipped: ${browserRemedy})` : ''}`, () => {
+describe.skipIf(browserProgram === null)(`the exploration page${browserProgram === null ? ` (skipped: ${browserRemedy})` : ''}`, () => {
   let browser: Browser
   beforeAll(async () => {
     browser = await startBrowser()

@@ -20,7 +20,7 @@ const staleRead = (): ReportDocument => verdictReport(verifyFile(example('stale-
 const writeSkew = (): ReportDocument =>
   verdictReport(verifyTransactionsFile(example('write-skew.edn'), { file: 'write-skew.edn' }), 'counterpoint')
 
-describe.skipIf(browserProgram === null)(`saved pictures${browserProgram === null ? ` (skipped: ${browserRemedy})` : ''}`, () => {
+describe.skipIf(browserProgram === null)(`exported pictures${browserProgram === null ? ` (skipped: ${browserRemedy})` : ''}`, () => {
   let browser: Browser
   beforeAll(async () => {
     browser = await startBrowser()

@@ -15,7 +15,7 @@ import { verdictReport } from './verdict-report.ts'
 /** The printable area of an A4 page, in pixels. */
 const paper = { width: 703, height: 1031 }
 
-describe.skipIf(browserProgram === null)(`reports on paper${browserProgram === null ? ` (skipped: ${browserRemedy})` : ''}`, () => {
+describe.skipIf(browserProgram === null)(`printed reports${browserProgram === null ? ` (skipped: ${browserRemedy})` : ''}`, () => {
   let browser: Browser
   beforeAll(async () => {
     browser = await startBrowser()

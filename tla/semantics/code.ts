@@ -35,14 +35,14 @@ export function once(run: () => Operand): () => Operand {
 }
 
 /** Caches the value of state-level code until the state changes. Code that reads locals, or has another level, is returned as it is. */
-export function oncePerState(machine: { readonly turn: number }, code: Code): Code {
+export function oncePerState(machine: { readonly stateEpoch: number }, code: Code): Code {
   if (code.level !== 1 || code.from < none) return code
-  let turn = -1
+  let stateEpoch = -1
   let known: Operand
   const run = (): Operand => {
-    if (turn !== machine.turn) {
+    if (stateEpoch !== machine.stateEpoch) {
       known = code.run()
-      turn = machine.turn
+      stateEpoch = machine.stateEpoch
     }
     return known
   }

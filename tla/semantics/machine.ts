@@ -65,7 +65,7 @@ export class TlaMachine {
   /** The expected range of elements of each set variable, if known. */
   readonly ranges: Map<number, Operand> = new Map()
   /** Incremented whenever the current state changes, to invalidate per-state caches. */
-  turn = 0
+  stateEpoch = 0
   #store: VariableStore | null = null
   /** The complete next state when a given step is being checked, or null while successors are being generated. */
   after: VariableStore | null = null
@@ -79,7 +79,7 @@ export class TlaMachine {
 
   set store(store: VariableStore | null) {
     this.#store = store
-    this.turn++
+    this.stateEpoch++
   }
 
   newSlot(): number {
@@ -143,14 +143,16 @@ export class TlaMachine {
 
   /** Caches a primed expression until the state, or the assignment of a primed variable that it read, changes. */
   whileUnchanged(run: () => Operand): () => Operand {
-    let known: { readonly turn: number; readonly changes: readonly [number, Next | undefined][]; readonly value: Operand } | null = null
+    let known: { readonly stateEpoch: number; readonly changes: readonly [number, Next | undefined][]; readonly value: Operand } | null =
+      null
     return () => {
       if (this.after !== null) return run()
-      if (known?.turn === this.turn && known.changes.every(([variable, change]) => this.changeOf(variable) === change)) return known.value
+      if (known?.stateEpoch === this.stateEpoch && known.changes.every(([variable, change]) => this.changeOf(variable) === change))
+        return known.value
       const [outer, consulted] = [this.#consulted, new Set<number>()]
       this.#consulted = consulted
       try {
-        known = { value: run(), turn: this.turn, changes: [...consulted].map((variable) => [variable, this.next[variable]]) }
+        known = { value: run(), stateEpoch: this.stateEpoch, changes: [...consulted].map((variable) => [variable, this.next[variable]]) }
         return known.value
       } finally {
         this.#consulted = outer

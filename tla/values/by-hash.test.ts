@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { ByHash } from './by-hash.ts'
 
-it('finds all values with a hash and no others, while it grows', () => {
+it('returns exactly the values with a given hash after growing', () => {
   const hashOf = (value: number) => [0, -1, 2 ** 31 - 1, -(2 ** 31), Math.imul(value % 700, 0x9e3779b1)][value % 5] as number
   const values = Array.from({ length: 3000 }, (_, value) => value)
   const table = new ByHash<number>()

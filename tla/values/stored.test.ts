@@ -6,7 +6,7 @@ import { functionOf, modelValue, sequence, setOf, type TlaValue, textOf } from '
 const names = fc.constantFrom('r1', '1a', 'true', '_').map(modelValue)
 const texts = fc.oneof(fc.string({ unit: 'binary' }), fc.constantFrom('a', 'TRUE', '1', '>>', '", "', '\\', '|->'))
 const { value } = fc.letrec<{ value: TlaValue }>((tie) => {
-  // In a sequence, values of any kinds can be compared.
+  // Wrapping values in sequences makes different kinds comparable.
   const elements = fc.array(
     tie('value').map((one) => sequence([one])),
     { maxLength: 3 },
@@ -23,7 +23,7 @@ const { value } = fc.letrec<{ value: TlaValue }>((tie) => {
   }
 })
 
-it('reads every value from its text', () => {
+it('round-trips every value through its text', () => {
   fc.assert(
     fc.property(value, (one) => {
       expect(valueIn(textOf(one))).toBe(one)

@@ -53,7 +53,7 @@ export function BarsPicture(properties: Properties): JSX.Element {
     return hit?.item.id ?? null
   }
   return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reached by keyboard (WCAG 2.1.1)
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: scrollable regions must be focusable (WCAG 2.1.1)
     <section class="bars-place on-screen" ref={box} tabIndex={0} aria-label={label}>
       <div class="wide">
         <svg class="room" width={width} height={height} aria-hidden="true" />

@@ -206,7 +206,7 @@ function Chosen({ graph, chosen, onChoose }: ChosenProperties): JSX.Element {
     </>
   )
   return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reached by keyboard (WCAG 2.1.1)
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: scrollable regions must be focusable (WCAG 2.1.1)
     <section class="beside" tabIndex={0} aria-label="the chosen state">
       <h2>
         State {chosen} <span class="faint">at depth {node?.depth}</span>

@@ -30,7 +30,7 @@ export function OperationDetails({ operation, object, place }: Properties): JSX.
       : [['state before', place.before ?? 'not known'] as const, ['state after', place.after ?? 'not known'] as const]),
   ]
   return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reached by keyboard (WCAG 2.1.1)
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: scrollable regions must be focusable (WCAG 2.1.1)
     <section class="beside details" tabIndex={0} aria-label="operation">
       <div role="status">
         <div class="tagged">

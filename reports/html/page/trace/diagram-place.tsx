@@ -38,7 +38,7 @@ interface Properties {
 export function DiagramPlace({ diagram, view, label, step, compared = null, onStep, isPrinted = false }: Properties): JSX.Element {
   const { scroller, open, ...drawn } = diagram
   return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reached by keyboard (WCAG 2.1.1)
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: scrollable regions must be focusable (WCAG 2.1.1)
     <section class={`scrolled diagram-place${isPrinted ? '' : ' on-screen'}`} ref={scroller} tabIndex={0} aria-label={label}>
       <DiagramHead lanes={view.lanes} scale={drawn.scale} />
       <Diagram view={view} {...drawn} step={step} compared={compared} onStep={onStep} onOpen={open} />

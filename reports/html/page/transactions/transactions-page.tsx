@@ -187,7 +187,7 @@ interface DetailsProperties {
 function TransactionDetails({ transaction, hasTimes }: DetailsProperties): JSX.Element {
   const { name, process, operations, whole = operations, status, call, return: end } = transaction
   return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be reached by keyboard (WCAG 2.1.1)
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: scrollable regions must be focusable (WCAG 2.1.1)
     <section class="beside details" tabIndex={0} aria-label="transaction">
       <div role="status">
         <h2>
