@@ -1,7 +1,4 @@
-/**
- * Every instance and every table of every model, checked as promised. Those that say that they are slow are left to
- * `npm run catalogue`, which takes its time.
- */
+/** Checks every instance and table of every model against its declared result. Those marked `isSlow` run only in `npm run catalogue`. */
 import isEqual from 'lodash/isEqual.js'
 import sortBy from 'lodash/sortBy.js'
 import { afterAll, describe, expect, it } from 'vitest'
@@ -26,14 +23,14 @@ afterAll(() => {
 })
 
 describe('the catalogue', () => {
-  it('names each model once', () => {
+  it('has unique model names', () => {
     expect(new Set(models.map(({ name }) => name)).size).toBe(models.length)
   })
 })
 
 describe.each(models)('$name', (model) => {
   it.each(model.instances.filter(isNow).map((instance) => [titleOf(instance), instance] as const))(
-    'is checked as promised: %s',
+    'matches its declared verdict and size: %s',
     (title, { constants = {}, bugs = [], expect: expected, distinct, generated, depth }) => {
       const result = check(model, { constants, bugs })
       taken.push({ what: `${model.name} ${title}`, seconds: result.seconds })
@@ -45,23 +42,26 @@ describe.each(models)('$name', (model) => {
     },
   )
 
-  it.each(Object.keys(model.tables).filter((name) => isNow(model.tables[name] ?? {})))('has a table %s that says what is found', (name) => {
-    const { cells, seconds } = judgeTable(model, name)
-    taken.push({ what: `${model.name}, table ${name}`, seconds })
-    for (const { row, column, word, expected } of cells) expect(word, `${row}, ${column}`).toBe(expected)
-  })
+  it.each(Object.keys(model.tables).filter((name) => isNow(model.tables[name] ?? {})))(
+    'table %s matches the verdicts of the checker',
+    (name) => {
+      const { cells, seconds } = judgeTable(model, name)
+      taken.push({ what: `${model.name}, table ${name}`, seconds })
+      for (const { row, column, word, expected } of cells) expect(word, `${row}, ${column}`).toBe(expected)
+    },
+  )
 
-  it.each(Object.keys(model.tables))('has a table %s whose positive cells hold for other workloads, too', (name) => {
+  it.each(Object.keys(model.tables))('positive cells of table %s also hold for other workloads', (name) => {
     const { tried, broken } = auditTable(model, name, isFull)
     expect(tried).toBeGreaterThan(0)
     expect(broken).toEqual([])
   })
 
-  it('has tables that fit it', () => {
+  it('declares only valid tables', () => {
     requireTables(model)
   })
 
-  it('has an instance that holds, and tells the size of each instance, or where it is violated', () => {
+  it('has an instance that holds, and declares a size or a violation depth for every instance', () => {
     expect(model.instances.map(({ expect: expected }) => expected)).toContain('holds')
     for (const instance of model.instances) {
       const told = instance.expect === 'holds' ? ['depth', 'distinct', 'generated'] : ['depth']
@@ -69,7 +69,7 @@ describe.each(models)('$name', (model) => {
     }
   })
 
-  it.each(Object.keys(model.bugs))('has instances with its bug %s, and without it where it shows', (bug) => {
+  it.each(Object.keys(model.bugs))("has instances with and without the bug %s at that bug's constants", (bug) => {
     const shown = program(model, { bugs: [bug] }).constants
     const isThere = ({ constants = {}, bugs = [] }: Instance): boolean => isEqual(program(model, { constants, bugs }).constants, shown)
     const there = model.instances.filter(isThere)
@@ -77,25 +77,25 @@ describe.each(models)('$name', (model) => {
     expect(there.filter(({ bugs = [] }) => bugs.length === 0).map(({ expect: expected }) => expected)).toContain('holds')
   })
 
-  it('says of every property, in a sentence, what it means', () => {
+  it('describes every property with a sentence', () => {
     for (const [name, { sentence }] of program(model).properties) expect(sentence, name).toMatch(/\w+ \w+/)
   })
 
-  it.each(Object.keys(model.bugs))('names for its bug %s the property that it violates, and constants that are its own', (bug) => {
+  it.each(Object.keys(model.bugs))('bug %s has a description and names an existing property', (bug) => {
     const { violates = '', about } = model.bugs[bug] ?? { about: '' }
     const { properties, done } = program(model, { bugs: [bug] })
     expect([...properties.keys(), ...(done === null ? [] : [deadlockProperty])]).toContain(violates)
     expect(about).toMatch(/\w+ \w+/)
   })
 
-  it('starts somewhere, and can move', () => {
+  it('has an initial state with an enabled action', () => {
     const run = simulation(program(model))
     const [first] = run.initialStates()
     expect(first && run.transitions(first).length).toBeGreaterThan(0)
   })
 })
 
-/** What is checked, without what is expected of it. */
+/** Returns an instance's constants, bugs and expected verdict as a test title. */
 function titleOf({ constants = {}, bugs = [], expect: expected }: Instance): string {
   const values = Object.entries(constants).map(([name, value]) => `${name}=${value}`)
   return [...values, ...bugs.map((bug) => `bug ${bug}`), expected].join(' ')

@@ -1,4 +1,4 @@
-/** Searches that are ended in the middle and gone on with: with the compiled loop, limits, violations of several kinds and liveness. */
+/** Interrupts and resumes searches, covering the compiled loop, limits, several kinds of violations and liveness. */
 import { describe, expect, it } from 'vitest'
 import { type CheckOptions, check, type Model } from '../checker/index.ts'
 import { checkInParts, foundIn, KeptSearch } from '../checker/testing/kept-search.ts'
@@ -11,19 +11,19 @@ import { twoPhaseCommit } from './two-phase-commit/two-phase-commit.ts'
 
 setForFile(tuning, { from: 1000 })
 
-describe('a search that was ended goes on to the same result', () => {
+describe('a resumed search gives the same result as an uninterrupted one', () => {
   it.each<[string, Model, CheckOptions, readonly number[]]>([
-    ['where all holds', twoPhaseCommit, { constants: { resourceManagers: 6 } }, [100, 3000, 3001, 30_000]],
-    ['by liveness', tokenRing, { constants: { nodes: 5 } }, [3, 12]],
-    ['where liveness is violated', chubby, { bugs: ['no-sequencer-check'] }, [50, 400]],
-    ['after a violation of a step', raft, { bugs: ['leader-ignores-higher-term'], maxViolations: 5 }, [200, 2000]],
-    ['after one of several', raft, { bugs: ['vote-without-log-check'], maxViolations: 3 }, [2000, 7000]],
+    ['when all properties hold', twoPhaseCommit, { constants: { resourceManagers: 6 } }, [100, 3000, 3001, 30_000]],
+    ['with liveness properties', tokenRing, { constants: { nodes: 5 } }, [3, 12]],
+    ['with the bug no-sequencer-check', chubby, { bugs: ['no-sequencer-check'] }, [50, 400]],
+    ['after a violated step property', raft, { bugs: ['leader-ignores-higher-term'], maxViolations: 5 }, [200, 2000]],
+    ['after one of several violations', raft, { bugs: ['vote-without-log-check'], maxViolations: 3 }, [2000, 7000]],
   ])('%s', (_, model, options, ends) => {
     expect(foundIn(checkInParts(model, options, ends))).toEqual(foundIn(check(model, options)))
   })
 })
 
-it('raft has about 8 bytes a state in memory where its states stay in the journal, not the 12 of whole ones', () => {
+it('raft uses under 9 bytes of memory per state, instead of 12, when its states are stored in the journal', () => {
   const { verdict, distinct, generated, bytesPerState } = check(raft, { journal: new KeptSearch(true) })
   expect([verdict, distinct, generated]).toEqual(['holds', 4_259_001, 19_514_725])
   expect(bytesPerState).toBeLessThan(9)

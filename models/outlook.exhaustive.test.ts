@@ -1,4 +1,4 @@
-/** What a search says of the states to come, held against every model of which the number of states is known. */
+/** Compares a running search's estimate of the total number of states with the declared sizes of the models. */
 import { expect, it, vi } from 'vitest'
 import { type CheckOptions, explore, type Model, type Progress } from '../checker/index.ts'
 import { sampling } from '../checker/strategies/knuth-estimator.ts'
@@ -7,10 +7,10 @@ import { clock } from '../core/clock.ts'
 import { isThorough } from '../core/testing/effort.ts'
 import { models } from './index.ts'
 
-// As in a long search, which has the time for them.
+// Sample from the start and without a time budget, as a long search would.
 setForFile(sampling, { after: 0, share: 1e6 })
 
-/** Smaller searches end before anybody reads of their progress. */
+/** Smaller searches finish before their progress matters. */
 const [smallest, largest] = [5000, isThorough ? 40_000 : 10_000]
 
 const known = models.flatMap((model) =>
@@ -19,15 +19,15 @@ const known = models.flatMap((model) =>
   ),
 )
 
-/** The progress of a search at some of its states. */
+/** Returns the first progress report with at least `states` states. */
 function progressAt(states: number, model: Model, variant: CheckOptions): Progress | null {
   for (const progress of explore(model, { ...variant, checkPurity: false })) if (progress.distinct >= states) return progress
   return null
 }
 
-it('half way, the range of states to come holds the truth for nine instances of ten', () => {
+it('halfway through a search, the estimated range contains the true size for 90% of the instances', () => {
   let time = 0
-  // Progress is told of as often as can be.
+  // Advance the clock on every read, so that progress is reported as often as possible.
   vi.spyOn(clock, 'wall').mockImplementation(() => (time += 1000))
   const wrong = known.flatMap(({ model, distinct, variant }) => {
     const { least, most } = progressAt(distinct / 2, model, variant)?.expected ?? { least: 0, most: 0 }

@@ -1,13 +1,13 @@
 /**
- * The constants that known bugs bring are the smallest that show them. Bugs whose corrected models are large there are left to
- * `npm run catalogue`, as slow instances are; docs/models/smallest.md has what was found for all.
+ * Checks that each known bug declares the smallest constants that reproduce it. Bugs with large state spaces run only in `npm run
+ * catalogue`. docs/models/smallest.md lists the results for all of them.
  */
 import { describe, expect, it } from 'vitest'
 import { models } from './index.ts'
 import { correctedStates, smallerConstants } from './testing/smaller-constants.ts'
 
 const isFull = process.env['CATALOGUE'] === 'full'
-/** As many states as a corrected model may have to be looked at every time. */
+/** Maximum number of states of the correct model for a bug to be included in the ordinary run. */
 const quickStates = 500
 
 const asked = models.flatMap((model) =>
@@ -17,7 +17,7 @@ const asked = models.flatMap((model) =>
 )
 
 describe('no smaller constants', () => {
-  it.each(asked)('show the bug $bug of $name', ({ model, bug }) => {
+  it.each(asked)('reproduce the bug $bug of $name', ({ model, bug }) => {
     expect(smallerConstants(model, bug)).toMatchObject({ found: [], undecided: [] })
   })
 })

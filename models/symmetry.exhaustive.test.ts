@@ -1,6 +1,6 @@
 /**
- * The symmetry that models declare: with it and without, the instances of the catalogue are judged alike, and have as many states. Liveness, which symmetry
- * cannot decide, is left out, and so are large instances.
+ * Checks each model's declared symmetry: small instances must give the same verdicts and represent the same number of states with and
+ * without it. Liveness is excluded, because symmetry reduction cannot decide it.
  */
 import { describe, expect, it } from 'vitest'
 import { type CheckResult, check, type Instance, type Model, program } from '../checker/index.ts'
@@ -18,14 +18,14 @@ const small: Readonly<Record<string, Instance>> = {
 }
 
 describe.each(symmetric)('$name', (model) => {
-  it('is judged alike with and without its symmetry', () => {
+  it('gives the same results with and without symmetry reduction', () => {
     const instances = [...model.instances, ...(small[model.name] ? [small[model.name] as Instance] : [])]
     const compared = instances.filter((instance) => {
       const whole = judged(model, instance, false)
       if (whole.limit !== null) return false
       const reduced = judged(model, instance, true)
       expect(outcome(reduced), JSON.stringify(instance)).toEqual(outcome(whole))
-      // Where a violation ends them, they end in the middle of a level.
+      // A violation stops a search in the middle of a level, so the counts can differ.
       if (whole.violations.length === 0) expect(statesSeen(reduced), JSON.stringify(instance)).toBe(whole.distinct)
       return true
     })
@@ -38,7 +38,7 @@ describe('two-phase commit', () => {
     [5, 314, 2_048, 8_832],
     [7, 920, 8_410, 296_448],
     [9, 2_232, 26_316, 10_340_352],
-  ])('with %i resource managers has the %i orbits that are published', (resourceManagers, orbits, generated, states) => {
+  ])('with %i resource managers has the published number of orbits, %i', (resourceManagers, orbits, generated, states) => {
     const result = check(twoPhaseCommit, { constants: { resourceManagers }, symmetry: true })
     expect(result).toMatchObject({ verdict: 'holds', distinct: orbits, generated, symmetry: { orbits, states } })
   })

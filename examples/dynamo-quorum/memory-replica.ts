@@ -1,4 +1,4 @@
-/** One of the servers, in memory. Against a real one, `read` and `keep` are a request each. */
+/** An in-memory replica. With a real server, `read` and `keep` would each be one request. */
 import type { QuorumReplica, QuorumVersion } from 'counterpoint/traces'
 
 export class MemoryReplica implements QuorumReplica {

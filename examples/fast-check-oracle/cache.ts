@@ -1,11 +1,11 @@
-/** Two caches in front of a database with one value. They differ in what they do with a value that was read while it was written. */
+/** Two caches in front of a single-value database. They differ in how they handle a read that races with a write. */
 
 export interface Database {
   get(key: 'x'): Promise<number | undefined>
   set(key: 'x', value: number): Promise<unknown>
 }
 
-/** Whatever has been read is put into the cache, even if it has been overwritten since: it then stays there. */
+/** Caches every value that it reads, even one that has since been overwritten. The stale value then stays cached. */
 export class RacingCache {
   readonly #database: Database
   #cached: number | undefined
@@ -27,7 +27,7 @@ export class RacingCache {
   }
 }
 
-/** What has been read is put into the cache only if no write was under way at any time in between. */
+/** Caches a value only if no write overlapped the read. */
 export class CarefulCache {
   readonly #database: Database
   #cached: number | undefined
@@ -47,7 +47,7 @@ export class CarefulCache {
   }
 
   async write(value: number): Promise<void> {
-    // Emptied before, not after: while a write is under way all reads must see the same database.
+    // Invalidate before the write, so that all reads go to the database while it is in progress.
     this.#cached = undefined
     this.#writing++
     await this.#database.set('x', value)

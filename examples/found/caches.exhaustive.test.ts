@@ -1,4 +1,4 @@
-/** Caches in front of a database. Who writes to the database makes the cache forget: a read that begins after that must see the write. */
+/** Caches in front of a database. A writer invalidates the cache, and any read that starts afterwards must see the write. */
 import { consistent, linearizable, type Schedule } from 'counterpoint/fast-check'
 import { register } from 'counterpoint/properties'
 import fc from 'fast-check'
@@ -88,15 +88,15 @@ const right: Record<string, Open> = {
 const versioned = (caches: Record<string, Open>) => Object.entries(caches).map(([name, open]) => [withVersion(name), open] as const)
 
 describe.skipIf(skipped !== '')(`caches${skipped}`, () => {
-  it.for(versioned(forgetful))('%s keeps what it was loading when it was told to forget', async ([, open], context) => {
+  it.for(versioned(forgetful))('%s caches a stale value that was loading during an invalidation', async ([, open], context) => {
     expect(await faultOf(clientsOf(open), context)).toMatch(/^client 0: read, read; client 1: write 2\n[\s\S]*✗ read → 0/)
   })
 
-  it.for(versioned(right))('%s forgets that, too', async ([, open]) => {
+  it.for(versioned(right))('%s discards a value that was loading during an invalidation', async ([, open]) => {
     await fc.assert(clientsOf(open), { seed: 1, numRuns: 10 })
   })
 
-  /** Clients of a cache with two layers. Another process has put a value into the second one; the first has nothing yet. */
+  /** Clients of a two-layer cache. Another process has put `initial` in the second layer, and the first is empty. */
   const clientsOfTwoLayers = async (initial: number) => {
     const { Cacheable } = await import('cacheable')
     const { Keyv } = await import('keyv')

@@ -1,10 +1,10 @@
-/** What the tests of this folder share: packages of their own, and faults that are expected. */
+/** Helpers for the tests in this folder, which check third-party packages and expect to find faults. */
 import { existsSync, readFileSync } from 'node:fs'
 import type { Program } from 'counterpoint/fast-check'
 import fc from 'fast-check'
 import type { TestContext } from 'vitest'
 
-/** Why tests are skipped, for their titles: what they test is installed in this folder only. */
+/** A title suffix with the reason for skipping, or '' if this folder's packages are installed. */
 export const skipped: string = existsSync(new URL('node_modules', import.meta.url))
   ? ''
   : ' (skipped: run npm ci --ignore-scripts --prefix examples/found)'
@@ -13,7 +13,7 @@ const { dependencies } = JSON.parse(readFileSync(new URL('package.json', import.
   readonly dependencies: Readonly<Record<string, string>>
 }
 
-/** `lowdb 7.0.1`. Another version of a package is installed under a name of its own, as `npm:p-memoize@9.0.0`. */
+/** Returns a package's name and version, such as `lowdb 7.0.1`. Aliases such as `npm:p-memoize@9.0.0` are resolved. */
 export function withVersion(name: string): string {
   const version = dependencies[name]
   if (version === undefined) throw new Error(`${name} is not in package.json`)
@@ -21,9 +21,9 @@ export function withVersion(name: string): string {
 }
 
 /**
- * What Counterpoint prints of a property that does not hold: the smallest program, what its clients saw, and the interleaving.
- * With `--reporter verbose`, it is shown below the test.
- * @param seed any finds the fault, some sooner
+ * Runs a property that is expected to fail, and returns the report: the smallest program, its history and the interleaving. `--reporter
+ * verbose` prints it below the test.
+ * @param seed affects only how soon the fault is found
  */
 export async function faultOf(property: fc.IAsyncPropertyWithHooks<[Program]>, { annotate }: TestContext, seed = 10): Promise<string> {
   const { failed, counterexample, errorInstance } = await fc.check(property, { seed })
@@ -33,7 +33,7 @@ export async function faultOf(property: fc.IAsyncPropertyWithHooks<[Program]>, {
   return text
 }
 
-/** docs/found.md shows some interleavings: whether that of this fault is one. */
+/** Returns whether docs/found.md contains this fault's interleaving. */
 export function isInManual(fault: string): boolean {
   const [, interleaving = fault] = fault.split(/ steps:\n\n/)
   return readFileSync(new URL('../../docs/found.md', import.meta.url), 'utf8').includes(interleaving.trimEnd())

@@ -1,4 +1,4 @@
-/** Locks, queues and pools that let one client at a time do something. */
+/** Locks, queues and pools that provide mutual exclusion. */
 import { createRequire } from 'node:module'
 import { linearizable, type Schedule } from 'counterpoint/fast-check'
 import { counter, mutex } from 'counterpoint/properties'
@@ -6,10 +6,10 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { faultOf, skipped, withVersion } from './found.ts'
 
-/** Does something while nobody else does. */
+/** Runs a callback under mutual exclusion. */
 type Alone = <T>(something: () => Promise<T>) => Promise<T>
 
-/** A counter that is read and written in two steps, and is therefore right only if one client at a time does so. An add of 3 throws in between. */
+/** A read-modify-write counter, which is linearizable only under mutual exclusion. Adding 3 throws between the read and the write. */
 const countersWith = (lock: (schedule: Schedule) => Alone | Promise<Alone>) =>
   linearizable(counter, {
     commands: { add: fc.integer({ min: 1, max: 3 }), read: fc.constant(null) },
@@ -75,7 +75,7 @@ const locks: Record<string, (schedule: Schedule) => Promise<Alone>> = {
 }
 
 describe.skipIf(skipped !== '')(`locks${skipped}`, () => {
-  it('without a lock, the counter loses what was added', async (context) => {
+  it('without a lock, the counter loses an update', async (context) => {
     expect(
       await faultOf(
         countersWith(() => (something) => something()),
@@ -85,14 +85,14 @@ describe.skipIf(skipped !== '')(`locks${skipped}`, () => {
     ).toMatch(/✗ read → 1/)
   })
 
-  it.for(Object.keys(locks).map((name) => [withVersion(name), locks[name]] as const))('%s lets one at a time', async ([, lock]) => {
+  it.for(Object.keys(locks).map((name) => [withVersion(name), locks[name]] as const))('%s provides mutual exclusion', async ([, lock]) => {
     await fc.assert(countersWith(lock as NonNullable<typeof lock>), { seed: 1, numRuns: 10 })
   })
 
   it(`${withVersion('proper-lockfile')} gives a lock that was left by a crashed process to two others`, async (context) => {
     const require = createRequire(import.meta.url)
     const system = (schedule: Schedule) => {
-      // The folder that is the lock, and when it was last renewed.
+      // The lock directory and the time of its last renewal.
       const locked = new Map([['/file.lock', new Date(0)]])
       const fail = (code: string) => Promise.reject(Object.assign(new Error(code), { code }))
       const disk = schedule(
@@ -113,7 +113,7 @@ describe.skipIf(skipped !== '')(`locks${skipped}`, () => {
       const { mkdir, rmdir, stat, utimes } = disk
       const fs = { mkdir: withCallback(mkdir), rmdir: withCallback(rmdir), stat: withCallback(stat), utimes: withCallback(utimes) }
       const acquire = async () => {
-        // Each process loads the package for itself.
+        // Reload the package to simulate a separate process.
         for (const file of Object.keys(require.cache)) if (file.includes('proper-lockfile')) delete require.cache[file]
         await require('proper-lockfile').lock('/file', { fs, realpath: false })
       }

@@ -1,4 +1,4 @@
-/** Locks, queues and rate limiters that keep their state in Redis: three clients at once, each with a connection of its own. */
+/** Locks, queues and rate limiters backed by Redis, used by three concurrent clients with separate connections. */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer } from 'node:net'
@@ -14,9 +14,9 @@ import { skipped, withVersion } from './found.ts'
 const program = ['redis-server', 'valkey-server'].find((name) => spawnSync(name, ['--version']).status === 0)
 const reason = skipped || (program === undefined ? " (skipped: install Debian's package redis-server)" : '')
 
-/** What a client does once, so that it can be repeated. */
+/** One iteration of a client's workload. */
 type Turn = (client: RecordingClient, turn: number) => Promise<unknown>
-/** Does something while nobody else does. */
+/** Runs a callback under mutual exclusion. */
 type Alone = <T>(something: () => Promise<T>) => Promise<T>
 
 describe.skipIf(reason !== '')(`on Redis${reason}`, () => {
@@ -39,7 +39,7 @@ describe.skipIf(reason !== '')(`on Redis${reason}`, () => {
     await once(server, 'exit')
   })
 
-  /** Three clients that each take some turns. */
+  /** Records three concurrent clients that run 20 iterations each. */
   async function historyOf(start: (redis: Redis, id: number) => Turn): Promise<Recorder> {
     const record = recorder({ timeoutMs: 10_000 })
     const work = async (redis: Redis, id: number) => {
@@ -50,7 +50,7 @@ describe.skipIf(reason !== '')(`on Redis${reason}`, () => {
     return record
   }
 
-  /** A counter that is read and written in two steps, and is therefore right only if one client at a time does so. */
+  /** A read-modify-write counter, which is linearizable only under mutual exclusion. */
   const counting = (key: string, lock: (redis: Redis) => Alone) =>
     historyOf((redis) => {
       const alone = lock(redis)
@@ -65,7 +65,7 @@ describe.skipIf(reason !== '')(`on Redis${reason}`, () => {
     expect(() => expect(record).toBeLinearizable(counter)).toThrow('not linearizable')
   })
 
-  it(`${withVersion('redlock')} lets one at a time`, async () => {
+  it(`${withVersion('redlock')} provides mutual exclusion`, async () => {
     const { default: Redlock } = await import('redlock')
     const lock = (redis: Redis): Alone => {
       const redlock = new Redlock([redis as never], { retryCount: -1, retryDelay: 2 })
@@ -77,7 +77,7 @@ describe.skipIf(reason !== '')(`on Redis${reason}`, () => {
     expect(await counting('redlock', lock)).toBeLinearizable(counter)
   })
 
-  it(`${withVersion('redis-semaphore')} lets one at a time, while it renews its lock`, async () => {
+  it(`${withVersion('redis-semaphore')} provides mutual exclusion while it renews its lock`, async () => {
     const { Mutex } = await import('redis-semaphore')
     const lock =
       (redis: Redis): Alone =>

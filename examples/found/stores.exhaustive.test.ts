@@ -1,4 +1,4 @@
-/** Stores on a file, and state that is kept in one. */
+/** File-backed stores and persisted state. */
 import fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import { linearizable, type Schedule } from 'counterpoint/fast-check'
@@ -11,7 +11,7 @@ const small = { clients: 2, operations: 3, interleavings: 20 }
 const writing = { ...small, initial: 0, commands: { read: fc.constant(null), write: fc.integer({ min: 1, max: 9 }) } }
 const adding = { ...small, commands: { add: fc.integer({ min: 1, max: 9 }), read: fc.constant(null) } }
 
-/** A file with one text. It makes one write after another, as the packages' own files do. */
+/** A simulated text file. Writes are serialized, as in the packages' own file adapters. */
 function fileOf(schedule: Schedule, text: string) {
   let now = text
   let written = Promise.resolve()
@@ -28,7 +28,7 @@ function fileOf(schedule: Schedule, text: string) {
   }
 }
 
-/** What is kept of a state between two starts of a program, for libraries that ask as a browser's storage is asked. */
+/** A simulated file behind the browser's Storage interface. */
 function storageOf(schedule: Schedule, text: string) {
   const file = fileOf(schedule, text)
   return { getItem: () => file.read(), setItem: (_: string, all: string) => file.write(all), removeItem: () => file.write('') }
@@ -37,10 +37,10 @@ function storageOf(schedule: Schedule, text: string) {
 describe.skipIf(skipped !== '')(`stores${skipped}`, () => {
   afterEach(() => vi.restoreAllMocks())
 
-  it(`${withVersion('node-persist')} never makes a write that begins during another`, async (context) => {
+  it(`${withVersion('node-persist')} drops a write that begins during another`, async (context) => {
     const { default: persist } = await import('node-persist')
     const system = (schedule: Schedule) => {
-      // Its types lack a method that it has. Every two minutes, it would look for expired items in the whole folder.
+      // The typings omit `initSync`. `expiredInterval: 0` disables a scan of the whole folder every two minutes.
       const storage = persist.create({ dir: tmpdir(), expiredInterval: 0 }) as ReturnType<typeof persist.create> & { initSync(): void }
       storage.initSync()
       const file = fileOf(schedule, '{"key":"x","value":0}')
@@ -51,7 +51,7 @@ describe.skipIf(skipped !== '')(`stores${skipped}`, () => {
       vi.spyOn(fs, 'writeFile').mockImplementation(writeFile as typeof fs.writeFile)
       return { read: () => storage.getItem('x'), write: (value: number) => storage.setItem('x', value).then(() => null) }
     }
-    // A write may wait for a timer of the package, until which nothing else happens.
+    // A write may wait for one of the package's timers while no other step is enabled.
     const property = linearizable(register, { ...writing, system, mayBlock: true })
     expect(await faultOf(property, context, 41)).toMatch(/^client 0: read, write 1, read; client 1: write 2\n/)
   })
@@ -62,7 +62,7 @@ describe.skipIf(skipped !== '')(`stores${skipped}`, () => {
     const system = (schedule: Schedule) => {
       const file = fileOf(schedule, '0')
       vi.spyOn(fs.promises, 'readFile').mockImplementation(() => file.read())
-      // As the operating system does it: the file is emptied, then written.
+      // Like the operating system: truncate the file, then write it.
       vi.spyOn(fs.promises, 'writeFile').mockImplementation((_, text) => file.write('').then(() => file.write(String(text))))
       const storage = createStorage({ driver: driver({ base: tmpdir() }) })
       return { read: () => storage.getItem<number>('x'), write: (value: number) => storage.setItem('x', value).then(() => null) }
@@ -115,7 +115,7 @@ describe.skipIf(skipped !== '')(`stores${skipped}`, () => {
     expect(await faultOf(linearizable(register, { ...writing, system }), context)).toMatch(/^client 0: write 1, read\n/)
   })
 
-  it(`${withVersion('redux-persist')} does, too`, async (context) => {
+  it(`${withVersion('redux-persist')} forgets what was set before an asynchronous storage answered`, async (context) => {
     const { legacy_createStore: createStore } = await import('redux')
     const { persistReducer, persistStore } = await import('redux-persist')
     const system = (schedule: Schedule) => {

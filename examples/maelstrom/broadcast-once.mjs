@@ -1,4 +1,4 @@
-/** The same, but every value is sent once: what is lost on the way stays unknown. */
+/** A faulty broadcast: each value is sent only once, so a lost message is never repaired. */
 import { Node } from './node.mjs'
 
 const node = new Node()

@@ -1,4 +1,4 @@
-/** Broadcast: every value goes to every other node, again and again until that node has acknowledged it. */
+/** Broadcast: each value is resent to every other node until that node acknowledges it. */
 import { Node } from './node.mjs'
 
 const node = new Node()

@@ -1,4 +1,4 @@
-/** The same, but reads come from a cache: nobody tells it of what other nodes have written. */
+/** A faulty lin-kv proxy: reads come from a local cache that writes at other nodes do not invalidate. */
 import { Node } from './node.mjs'
 
 const node = new Node()

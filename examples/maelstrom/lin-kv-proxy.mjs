@@ -1,4 +1,4 @@
-/** A linearizable map that keeps everything in the service lin-kv. */
+/** A linearizable map that forwards every request to the lin-kv service. */
 import { Node } from './node.mjs'
 
 const node = new Node()

@@ -1,4 +1,4 @@
-/** The same, but a follower removes everything behind the entries that were there before: a late message takes back what a later one brought. */
+/** A faulty Raft: a follower always truncates its log after the preceding entry, so a late message deletes newer entries. */
 import { runRaft } from './raft.mjs'
 
 runRaft((log, length, entries) => {

@@ -1,4 +1,4 @@
-/** Raft: a follower keeps what it has, and removes only what differs from the leader's log. */
+/** A correct Raft: a follower truncates its log only at an entry that conflicts with the leader's. */
 import { runRaft } from './raft.mjs'
 
 runRaft((log, length, entries) => {

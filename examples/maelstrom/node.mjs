@@ -1,4 +1,4 @@
-/** The protocol, for the nodes beside this file: messages come as lines of JSON on standard input, and go out on standard output. */
+/** The Maelstrom protocol for the nodes in this folder: one JSON message per line on standard input and output. */
 import { createInterface } from 'node:readline'
 
 export class Node {
@@ -8,7 +8,7 @@ export class Node {
   #waiting = new Map()
   #last = 0
 
-  /** What is done with requests of a type: returns the body of the answer, or a promise of it. */
+  /** Registers the handler for a message type. It returns the reply's body, or a promise of it. */
   on(type, handler) {
     this.#handlers.set(type, handler)
   }
@@ -17,7 +17,7 @@ export class Node {
     process.stdout.write(`${JSON.stringify({ src: this.id, dest, body })}\n`)
   }
 
-  /** Asks, and waits for the answer; nothing more than that, if there is none. */
+  /** Sends a request and resolves with the reply's body. There is no timeout or retry. */
   ask(dest, body) {
     const id = ++this.#last
     this.send(dest, { ...body, msg_id: id })

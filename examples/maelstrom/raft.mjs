@@ -1,13 +1,16 @@
 /**
- * A linearizable map by Raft (Ongaro & Ousterhout, 2014), in memory and without snapshots. Every request becomes an entry of the log, also
- * a read, and is answered once a majority has it.
+ * A linearizable map built on Raft (Ongaro & Ousterhout, 2014), in memory and without snapshots. Every request, including a read, is
+ * appended to the log and answered once it is committed.
  */
 import { Node } from './node.mjs'
 
 const heartbeat = 50
 const patience = 150
 
-/** @param take puts entries that the leader has sent into the log of a follower, behind the first `length` ones, which are equal */
+/**
+ * Runs a Raft node.
+ * @param take merges the leader's entries into a follower's log, whose first `length` entries match the leader's
+ */
 export function runRaft(take) {
   const node = new Node()
   const log = []
@@ -34,7 +37,7 @@ export function runRaft(take) {
     for (const other of node.others) node.send(other, { type: 'stand', term, length: log.length, last: termAt(log.length) })
   }
 
-  /** A greater term ends whatever role a node has in its own. */
+  /** Adopts a higher term and steps down to follower. */
   function hear(theirs) {
     if (theirs > term) [role, term, vote] = ['follower', theirs, null]
   }

@@ -1,4 +1,4 @@
-/** A lock with a lease: what is to be tested. Time is a count of ticks, so that a test can let it pass. */
+/** The system under test: a lock with a lease. Time is counted in ticks, so that a test controls it. */
 export class LeaseLock {
   #holder: number | null = null
   #until = 0
@@ -9,13 +9,13 @@ export class LeaseLock {
     this.#term = term
   }
 
-  /** Whether the client holds it now. */
+  /** Takes the lock if it is free, and returns whether the client now holds it. */
   acquire(client: number): boolean {
     if (this.holder() === null) this.#lend(client)
     return this.#holder === client
   }
 
-  /** Whether there was something to make longer. */
+  /** Extends the lease, or returns false if the client does not hold it. */
   renew(client: number): boolean {
     if (this.holder() !== client) return false
     this.#lend(client)
@@ -41,7 +41,7 @@ export class LeaseLock {
   }
 }
 
-/** The same by somebody in a hurry: whoever releases it frees it, also a client whose lease is over and is another's now. */
+/** A faulty lock: any client can release it, even one whose lease has expired and passed to another. */
 export class HastyLeaseLock extends LeaseLock {
   override release(_client: number): void {
     const holder = this.holder()

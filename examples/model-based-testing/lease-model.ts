@@ -1,23 +1,23 @@
 import { cell, cells, defineModel, ids, type Model } from 'counterpoint'
 
-/** What the model keeps, as the functions of an implementation see it. */
+/** The part of the model's state that the implementation adapter reads. */
 export interface LeaseState {
   readonly lease: { readonly holder: number; readonly left: number } | null
 }
 
-/** A lock that is only lent: it is free again when its time is over, and its holder may ask for more before. */
+/** A lock with a lease, which expires unless its holder renews it. */
 const leaseModel: Model = defineModel({
   name: 'lease',
   about: 'Clients take a lock for some time, make that longer, and give it back',
   constants: { clients: { default: 3, min: 1, max: 9 }, term: { default: 3, min: 1 } },
   state: (c) => ({
-    /** Who holds it, and for how long. */
+    /** The holder and the ticks remaining, or null if the lock is free. */
     lease: cell<LeaseState['lease']>(null),
-    /** Whether each client has ever held it. */
+    /** Whether each client has ever held the lock. */
     served: cells(c.clients, false as boolean),
   }),
   actions: (on, c) => ({
-    /** Anybody may ask; the holder who asks again gets the time that is left, and no more. */
+    /** Any client may try to acquire the lock. A repeated acquire by the holder does not extend the lease. */
     acquire: on.action({
       each: ids(c.clients),
       then: (s, client) => {
@@ -25,14 +25,14 @@ const leaseModel: Model = defineModel({
         if (s.lease.holder === client) s.served[client] = true
       },
     }),
-    /** The holder has the whole time again. */
+    /** Resets the holder's lease to the full term. */
     renew: on.action({
       each: ids(c.clients),
       then: (s, client) => {
         if (s.lease?.holder === client) s.lease = { holder: client, left: c.term }
       },
     }),
-    /** Who is not the holder, any more or yet, gives nothing back. */
+    /** Has no effect unless the client is the current holder. */
     release: on.action({
       each: ids(c.clients),
       then: (s, client) => {

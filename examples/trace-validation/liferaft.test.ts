@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import 'counterpoint/vitest'
 import { elect } from './liferaft.ts'
 
-/** Messages are not logged, so that any may have arrived between two events. */
+/** Deliveries are not logged, so any number of them may occur between two events. */
 const hidden = ['receive']
 
 it('elects a leader as Raft does', async () => {
@@ -13,8 +13,8 @@ it('elects a leader as Raft does', async () => {
   expect(log).toBeExplainedBy(raft, { hidden })
 })
 
-it('elects two leaders in one term where messages arrive twice: it counts votes, not voters', async () => {
-  // Servers 0 and 1 reach only each other, and so do 2 and 3: nobody can have three votes.
+it('elects two leaders in one term when messages are duplicated, because it counts votes instead of voters', async () => {
+  // Servers 0 and 1 reach only each other, as do 2 and 3, so no candidate can have three voters.
   const reaches = (from: number, to: number): boolean => from >> 1 === to >> 1
   const log = await elect({ servers: 5, candidates: [0, 2], reaches, copies: 2 })
   const { verdict, failure } = validate(raft, log, { constants: { servers: 5 }, hidden })

@@ -1,8 +1,8 @@
-/** A cluster of @markwylde/liferaft, an implementation of Raft from npm, whose nodes say in the words of the model `raft` what they do. */
+/** A cluster of @markwylde/liferaft, a Raft implementation from npm, instrumented to log events in terms of the model `raft`. */
 import { createRequire } from 'node:module'
 import type { LogEvent } from 'counterpoint/traces'
 
-/** What is used of the package, which has no types. */
+/** The part of the package's API used here. It has no typings. */
 interface Raft {
   readonly term: number
   on(event: 'candidate' | 'leader', listener: () => void): void
@@ -14,7 +14,7 @@ interface Raft {
 }
 const LifeRaft = createRequire(import.meta.url)('@markwylde/liferaft') as new (address: string, options: object) => Raft
 
-/** All that it takes to validate an implementation: each node says when it stands for election, votes and leads. */
+/** The only instrumentation needed: each node logs when it becomes a candidate, votes or becomes the leader. */
 function instrument(raft: Raft, id: number, log: LogEvent[]): void {
   raft.on('candidate', () => log.push({ action: 'timeout', args: [id] }))
   raft.on('leader', () => log.push({ state: { [`server[${id}]`]: { role: { is: 'leader' }, currentTerm: raft.term } } }))
@@ -25,18 +25,18 @@ function instrument(raft: Raft, id: number, log: LogEvent[]): void {
 
 interface Election {
   readonly servers: number
-  /** Who stands for election, one after the other, before any message arrives. */
+  /** The servers that start an election, in order, before any message is delivered. */
   readonly candidates: readonly number[]
   /** Which servers reach each other; all by default. */
   readonly reaches?: (from: number, to: number) => boolean
-  /** How often each message arrives. */
+  /** Number of times that each message is delivered. */
   readonly copies?: number
 }
 
-/** Runs an election, and returns what the nodes have logged. */
+/** Runs an election and returns the logged events. */
 export async function elect({ servers, candidates, reaches = () => true, copies = 1 }: Election): Promise<readonly LogEvent[]> {
   const log: LogEvent[] = []
-  // No timer strikes by itself.
+  // Timeouts so long that no timer fires during the test.
   const never = { 'election min': '5 days', 'election max': '6 days', heartbeat: '5 days' }
   const nodes = Array.from({ length: servers }, (_, id) => new LifeRaft(String(id), never))
   for (const [id, raft] of nodes.entries()) {
@@ -49,7 +49,7 @@ export async function elect({ servers, candidates, reaches = () => true, copies 
         })
   }
   for (const candidate of candidates) await nodes[candidate]?.promote()
-  // Each message takes a turn, and an election has three rounds of them.
+  // Each message takes one turn of the event loop, and an election has three rounds of messages.
   for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => setImmediate(resolve))
   for (const raft of nodes) raft.end()
   return log

@@ -6,24 +6,24 @@ import { runTransaction } from './transaction.ts'
 
 const options = { constants: { resourceManagers: 3 } }
 
-it('commits as the model does, also when messages arrive twice', async () => {
+it('commits as the model does, even when messages are duplicated', async () => {
   expect(await logOf({ votes: ['yes', 'yes', 'yes'] })).toBeExplainedBy(twoPhaseCommit, options)
   expect(await logOf({ votes: ['yes', 'yes', 'yes'], copies: 2 })).toBeExplainedBy(twoPhaseCommit, options)
 })
 
-it('aborts as the model does when one refuses, also when messages arrive twice', async () => {
+it('aborts as the model does when a participant votes no, even when messages are duplicated', async () => {
   const log = await logOf({ votes: ['yes', 'yes', 'no'], copies: 2 })
   expect(log).toContainEqual({ action: 'abort', state: { tm: 'aborted' } })
   expect(log).toBeExplainedBy(twoPhaseCommit, options)
 })
 
-it('is explained by what the participants alone have logged', async () => {
+it('conforms to the model when only the participants log events', async () => {
   const log = (await logOf({ votes: ['yes', 'yes', 'yes'] })).filter(({ state }) => state !== undefined && !('tm' in state))
   expect(log).toHaveLength(6)
   expect(log).toBeExplainedBy(twoPhaseCommit, { ...options, hidden: ['receivePrepared', 'commit', 'abort'] })
 })
 
-it('cannot commit when votes are counted rather than voters, and the log says where it did', async () => {
+it('is rejected at the commit event when the coordinator counts votes instead of voters', async () => {
   const log = await logOf({ votes: ['yes', 'yes', 'no'], copies: 2, countsVotes: true })
   const { verdict, explained, failure } = validate(twoPhaseCommit, log, options)
   expect({ verdict, explained, event: failure?.event }).toEqual({

@@ -1,20 +1,20 @@
-/** Two-phase commit among parties that only have each other's messages: a coordinator, and participants that vote. */
+/** Two-phase commit between a coordinator and participants that communicate only by messages. */
 
 export type Message = { kind: 'prepared' | 'refused'; from: number } | { kind: 'commit' | 'abort' }
 
-/** Tells that a party has just done something; the arguments and the state are in the words of the model. */
+/** Logs an action that a party has just taken, using the model's names for actions and state. */
 export type Log = (event: { action: string; args?: number[]; state: Record<string, string> }) => void
 
 interface Options {
   /** How each participant votes. */
   readonly votes: readonly ('yes' | 'no')[]
-  /** The bug: the coordinator counts votes and does not look whose they are; a network that delivers twice then makes two of one. */
+  /** The bug: the coordinator counts votes instead of voters, so a duplicated vote counts twice. */
   readonly countsVotes?: boolean
-  /** How often each message arrives. */
+  /** Number of times that each message is delivered. */
   readonly copies?: number
 }
 
-/** Runs one transaction, and ends when everyone has decided. */
+/** Runs one transaction, and resolves when every party has decided. */
 export async function runTransaction({ votes, countsVotes = false, copies = 1 }: Options, log: Log): Promise<void> {
   const toCoordinator = new Mailbox()
   const toParticipants = votes.map(() => new Mailbox())
@@ -52,7 +52,7 @@ export async function runTransaction({ votes, countsVotes = false, copies = 1 }:
   await Promise.all([coordinator(), ...votes.map((_, id) => participant(id))])
 }
 
-/** A queue in this process; who takes from an empty one waits. */
+/** An in-process queue whose `take` waits while it is empty. */
 class Mailbox {
   readonly #messages: Message[] = []
   #wake: (() => void) | null = null

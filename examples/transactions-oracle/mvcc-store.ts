@@ -1,6 +1,6 @@
-/** A store of versions in memory: transactions read a snapshot of it, and commit if nothing that they wrote has changed since. */
+/** An in-memory multiversion store. A transaction reads a snapshot, and commits if no key that it wrote has changed since. */
 
-/** The transaction was rolled back, because of what another has committed. */
+/** Thrown when a transaction is rolled back because it conflicts with a committed one. */
 export class Conflict extends Error {}
 
 export interface StoreTransaction {
@@ -11,7 +11,7 @@ export interface StoreTransaction {
 }
 
 interface Options {
-  /** Whether a commit also asks that nothing has changed that the transaction read; to leave that out is snapshot isolation. */
+  /** Whether a commit also requires that the keys read are unchanged. Without this check, the store provides snapshot isolation. */
   readonly validatesReads: boolean
 }
 
@@ -56,7 +56,7 @@ export class MvccStore {
   }
 }
 
-/** As if the store were far away: meanwhile others go on. */
+/** Simulates a network round trip, during which other transactions run. */
 function network(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve))
 }

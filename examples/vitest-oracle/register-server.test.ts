@@ -4,16 +4,16 @@ import { expect, it } from 'vitest'
 import 'counterpoint/vitest'
 import { startRegisterServer } from './register-server.ts'
 
-it('is a register, whatever its clients do at once', async () => {
+it('is linearizable with concurrent clients when reads go to the primary', async () => {
   expect(await clientsOf('primary')).toBeLinearizable(register, { save: 'histories/primary.edn' })
 })
 
-it('is none while reads come from a replica that lags, and the matcher shows why', async () => {
+it('is not linearizable when reads go to a lagging replica, and the matcher shows the stale read', async () => {
   const record = await clientsOf('replica')
   expect(() => expect(record).toBeLinearizable(register)).toThrow(/not linearizable[\s\S]*✗ read → /)
 })
 
-/** Three clients at once, each of which writes and reads in turn; what they saw. */
+/** Records three concurrent clients that alternate writes and reads. */
 async function clientsOf(readsFrom: 'primary' | 'replica'): Promise<Recorder> {
   const server = await startRegisterServer({ readsFrom, lagMs: 50 })
   const record = recorder({ timeoutMs: 5000 })

@@ -1,4 +1,4 @@
-/** A register behind HTTP, with a replica: PUT writes to the primary, GET reads from where it is told to. */
+/** An HTTP register with a replica. PUT writes to the primary, and GET reads from the configured copy. */
 import { createServer, type IncomingMessage } from 'node:http'
 import type { AddressInfo } from 'node:net'
 
@@ -9,12 +9,12 @@ export interface RegisterServer {
 }
 
 interface Options {
-  /** Reading from the replica is the bug: it learns of a write only after the client has been told that it is done. */
+  /** Reading from the replica is the bug: it receives a write `lagMs` after the write is acknowledged. */
   readonly readsFrom: 'primary' | 'replica'
   readonly lagMs: number
 }
 
-/** Starts a server on a free port, and gives what a client needs of it. */
+/** Starts a server on a free port and returns a client for it. */
 export async function startRegisterServer({ readsFrom, lagMs }: Options): Promise<RegisterServer> {
   const value: Record<Options['readsFrom'], string> = { primary: 'null', replica: 'null' }
   const server = createServer(async (request, response) => {

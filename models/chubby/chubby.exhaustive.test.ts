@@ -9,7 +9,7 @@ const master = 1
 const keepAlive = { kind: 'keepAlive', epoch: 1, seen: 1 }
 
 describe('a session', () => {
-  it('is extended by a KeepAlive that the master keeps until the lease is about to end', () => {
+  it('is extended by a KeepAlive that the master blocks until the lease is about to expire', () => {
     const run = story(chubby, { clients: 1, lease: 3, grace: 1 })
     expect(run.slot('client[0]')).toMatchObject({ left: 3 + 1 })
     run.act('tick')
@@ -22,14 +22,14 @@ describe('a session', () => {
     expect(run.inFlight(master)).toEqual([keepAlive])
   })
 
-  it('counts the time for which a reply was on its way as part of the lease, and not the time for which the master kept the call', () => {
+  it("deducts a reply's transit time from the lease, but not the time that the master blocked the call", () => {
     const run = story(chubby, { clients: 1, lease: 3, grace: 1 })
     run.act('tick', 'tick', 'tick')
     run.deliver(0)
     expect(run.slot('client[0]')).toMatchObject({ left: 2 + 1 })
   })
 
-  it('ends at the master at the earliest when its client has ceased to rely on it, and for good', () => {
+  it("ends at the master only after the client's lease has expired, and cannot be revived", () => {
     const run = story(chubby, { clients: 1, lease: 2, grace: 4 })
     run.act('tick', 'tick')
     expect(run.can(['endSession', 0])).toBe(false)
@@ -45,7 +45,7 @@ describe('a session', () => {
 })
 
 describe('a fail-over, as in Figure 2', () => {
-  it('is survived by a session in jeopardy, whose lock it keeps', () => {
+  it('preserves a session in jeopardy and its lock', () => {
     const run = story(chubby, { clients: 1, lease: 2, grace: 2, failovers: 1 })
     run.act(['ask', 0])
     run.deliver(master)
@@ -60,7 +60,7 @@ describe('a fail-over, as in Figure 2', () => {
     run.deliver(master)
     expect(run.inFlight(0)).toEqual([{ kind: 'rejected', epoch: 2 }])
     run.deliver(0)
-    // (6) and (7): the call that is made again tells that there was a fail-over, and extends the lease.
+    // (6) and (7): the reply to the retried call announces the fail-over and extends the lease.
     run.deliver(master)
     expect(run.inFlight(0)).toEqual([{ kind: 'extended', held: 0, events: 1 }])
     run.deliver(0)
@@ -69,7 +69,7 @@ describe('a fail-over, as in Figure 2', () => {
     run.act(['act', 0])
   })
 
-  it('leaves calls for the lock waiting until each session has acknowledged it', () => {
+  it('blocks lock requests until every session has acknowledged it', () => {
     const run = story(chubby, { clients: 1, lease: 4, failovers: 1 })
     run.act('fail', 'elect', ['ask', 0])
     run.deliver(master, 'keepAlive')
@@ -97,7 +97,7 @@ describe('the lock', () => {
     expect(run.offers(2)).toEqual(['acquire'])
   })
 
-  it('is free after the lock-delay where the session of its holder has ended', () => {
+  it("is free only after the lock-delay when its holder's session has ended", () => {
     const run = story(chubby, { lease: 2, grace: 2, lockDelay: 2 })
     run.act(['ask', 0])
     run.deliver(2)
@@ -113,7 +113,7 @@ describe('the lock', () => {
     expect(run.offers(2)).toEqual(['acquire'])
   })
 
-  it('is handed over for lack of nothing but time and fairness', () => {
+  it('passes from a dead holder to a waiting client under fairness, but not without it', () => {
     const constants = { prompt: true, deaths: 1 }
     const options = { constants, properties: ['handOver'] }
     expect(check(chubby, options).verdict).toBe('holds')
@@ -138,7 +138,7 @@ describe('the cache', () => {
     expect(run.offers(master)).toEqual(['write'])
   })
 
-  it('is emptied when the lease runs out, and enabled again by the next KeepAlive', () => {
+  it('is flushed when the lease expires, and usable again after the next KeepAlive', () => {
     const run = story(chubbyCache, { grace: 2 })
     run.act(['read', 0])
     run.deliver(master)
@@ -152,7 +152,7 @@ describe('the cache', () => {
 })
 
 describe('the cell', () => {
-  it('has the next master as soon as the promises to the last one have run out, and not before', () => {
+  it('grants votes to a new candidate only once the promises to the old master have expired', () => {
     const run = story(chubbyCell, { lease: 2 })
     run.act(['campaign', 0])
     run.deliver(2)
@@ -179,7 +179,7 @@ describe('the reference explorer', () => {
 
 type Act = string | readonly [action: string, ...args: Json[]]
 
-/** A path of a model, taken step by step. */
+/** Returns a driver that runs a model step by step. */
 function story(model: Model, constants: Record<string, number | boolean>) {
   const run = simulation(program(model, { constants }))
   let now = run.initialStates()[0] as State
@@ -202,12 +202,12 @@ function story(model: Model, constants: Record<string, number | boolean>) {
     can,
     slot,
     inFlight: (to: number): Json[] => inbox(to).map(({ message }) => message),
-    /** The kinds of the messages that a node can take now. */
+    /** Returns the kinds of the messages that a node can receive now. */
     offers: (to: number): string[] =>
       inbox(to)
         .filter((envelope) => can(['receive', to, envelope]))
         .map(({ message }) => message.kind),
-    /** Hands over the only message for a node, or the only one of a kind, from a node. */
+    /** Delivers the only message to a node that matches `kind` and `from`, if given. */
     deliver: (to: number, kind?: string, from?: number): void => {
       const all = inbox(to).filter((each) => (kind ?? each.message.kind) === each.message.kind && (from ?? each.from) === each.from)
       expect(all).toHaveLength(1)

@@ -17,8 +17,8 @@ import { clockOf, covers, type KeyVersion, type KeyVersions, merge, seenIn, time
 
 const sound: DynamoBugs = () => false
 
-describe('the clocks of versions', () => {
-  it.each([1, 2, 3])('say of %i nodes what the writers had seen', (nodes) => {
+describe('dotted version vectors', () => {
+  it.each([1, 2, 3])('track causality exactly with %i nodes', (nodes) => {
     fc.assert(
       fc.property(runs(nodes), (steps) => {
         const { versions, past } = replayed(nodes, steps, sound)
@@ -29,7 +29,7 @@ describe('the clocks of versions', () => {
     )
   })
 
-  it.each(['clock-without-dot', 'clock-truncated', 'name-kept-without-data'])('do not always with %s', (planted) => {
+  it.each(['clock-without-dot', 'clock-truncated', 'name-kept-without-data'])('misrepresent causality with the bug %s', (planted) => {
     const isWrong = fc.check(
       fc.property(runs(2), (steps) => {
         const { versions, past } = replayed(2, steps, (name) => name === planted)
@@ -57,7 +57,7 @@ describe('the clocks of versions', () => {
 })
 
 describe('merging', () => {
-  it('does not depend on the order, nor on how often', () => {
+  it('is commutative, associative and idempotent', () => {
     fc.assert(
       fc.property(runs(3), (steps) => {
         const [a = [], b = [], c = []] = replayed(3, steps, sound).nodes.map((node) => read(node, 0))
@@ -68,7 +68,7 @@ describe('merging', () => {
     )
   })
 
-  it('leaves of timestamps the greatest, and of equal ones the greater write', () => {
+  it('retains the greatest timestamp, and the greater write on a tie', () => {
     const [old, one, other] = [stamped(1, 3), stamped(2, 1), stamped(2, 2)]
     expect(merge([one], [old])).toEqual([one])
     expect(merge([one], [other])).toEqual([other])
@@ -80,7 +80,7 @@ describe('merging', () => {
 })
 
 describe('a coordinator', () => {
-  it('gathers siblings, and knows who has all of them', () => {
+  it('collects siblings and tracks the nodes that have all of them', () => {
     const [x, y] = [newNode(0, 1), newNode(1, 1)]
     const [one, other] = [put(x, 1, []), put(y, 2, [])]
     const first = withAnswer(nothingCollected, 2, [one])
@@ -94,14 +94,14 @@ describe('a coordinator', () => {
 describe('a read', () => {
   const [first, second] = [stamped(1, 1), stamped(2, 2)]
 
-  it('has missed what was acknowledged before it began, unless it returns that or something newer', () => {
+  it('is stale unless it returns the last acknowledged write or a newer one', () => {
     expect(missedOf({ newest: [], superseded: [] }, [])).toBe(null)
     expect(missedOf({ newest: [first], superseded: [] }, [second])).toBe(null)
     expect(missedOf({ newest: [first], superseded: [] }, [])).toMatch('missed write 1')
     expect(missedOf({ newest: [second], superseded: [1] }, [first])).toMatch('missed write 2')
   })
 
-  it('has also if clocks have the later write lose to the earlier one', () => {
+  it('is stale if clock skew lets a superseded write win', () => {
     expect(missedOf({ newest: [second], superseded: [2] }, [second])).toMatch('returned write 2, which an acknowledged one had replaced')
   })
 })
@@ -110,31 +110,31 @@ describe('a preference list', () => {
   const ring: Ring = { nodes: 4, N: 2, tokens: 3, quorum: 'sloppy' }
   const list = preferenceList(ring)
 
-  it('has each node once, however many positions it has', () => {
+  it('lists each node once, regardless of its virtual nodes', () => {
     expect(list).toEqual([0, 1, 2, 3])
     expect(votesOf([0, 3], ring, list)).toBe(2)
   })
 
-  it('has nodes further down stand in for those that cannot be reached', () => {
+  it('substitutes later nodes for unreachable replicas', () => {
     expect(placesOf(up([0, 1, 2, 3]), ring, 1, list)).toEqual([place(0), place(1)])
     expect(placesOf(up([1, 2, 3]), ring, 1, list)).toEqual([place(1), place(2, 0)])
     expect(placesOf(up([2, 3]), ring, 3, list)).toEqual([place(2, 0), place(3, 1)])
     expect(placesOf(up([3]), ring, 3, list)).toEqual([place(3, 0)])
   })
 
-  it('has none stand in where quorums are strict', () => {
+  it('has no stand-ins with strict quorums', () => {
     expect(placesOf(up([1, 2, 3]), { ...ring, quorum: 'strict' }, 1, list)).toEqual([place(1)])
   })
 
-  it('is what each node makes of it that errs about others', () => {
+  it('differs between coordinators when one of them suspects a live node', () => {
     const suspecting = { ...up([0, 1, 2, 3]), suspects: [[], [0], [], []] } as unknown as Reach
     expect(placesOf(suspecting, ring, 1, list)).toEqual([place(1), place(2, 0)])
     expect(placesOf(suspecting, ring, 2, list)).toEqual([place(0), place(1)])
   })
 })
 
-describe('hash trees', () => {
-  it('differ in the keys whose content does', () => {
+describe('Merkle trees', () => {
+  it('report exactly the keys whose contents differ', () => {
     const contents = fc.array(fc.tuple(fc.array(fc.nat(2), { maxLength: 2 }), fc.array(fc.nat(2), { maxLength: 2 })), { maxLength: 9 })
     fc.assert(
       fc.property(contents, (pairs) => {
@@ -156,7 +156,7 @@ describe('counterexamples', () => {
     ['of a sloppy quorum', { nodes: 4, quorum: 'sloppy', crashes: 1 }],
     ['of timestamps after the newest', { nodes: 2, N: 2, R: 1, W: 2, writers: 2, reads: 2, stamps: 'query' }],
     ['after a coordinator has crashed', { R: 1, W: 1, crashes: 1 }],
-  ])('%s: what clients see is refused by the oracle, and not before the last step', (_, constants) => {
+  ])('%s: the oracle rejects the client history, but accepts it without its last event', (_, constants) => {
     const [violation] = check(dynamo, { constants }).violations
     expect(violation?.property).toBe('linearizable')
     const events = historyAlong(program(dynamo, { constants }), violation?.trace.steps ?? [], 'ops')
@@ -164,7 +164,7 @@ describe('counterexamples', () => {
     expect(verify(events.slice(0, -1), register).verdict).toBe('holds')
   })
 
-  it.each(Object.keys(dynamo.bugs))('%s: random walks and pct find it, too', (bug) => {
+  it.each(Object.keys(dynamo.bugs))('%s: random walks and PCT also find the bug', (bug) => {
     for (const strategy of ['random', 'pct'] as const) {
       expect(check(dynamo, { bugs: [bug], strategy, walks: 10_000 }).verdict, strategy).toBe('violated')
     }
@@ -175,14 +175,14 @@ describe('faults', () => {
   it.each([
     ['a crash', { crashes: 1 }],
     ['a partition', { partitions: 1 }],
-  ])('end: with W = N, %s lets a write wait, but not for ever', (_, fault) => {
+  ])('with W = N, %s blocks a write temporarily, but not forever under fairness', (_, fault) => {
     const constants = { nodes: 2, N: 2, R: 1, W: 2, judge: 'availability', ...fault }
     expect(check(dynamo, { constants, properties: ['availability'] }).verdict).toBe('violated')
     expect(check(dynamo, { constants, properties: ['answered'] }).verdict).toBe('holds')
     expect(check(dynamo, { constants, properties: ['answered'], fairness: false }).verdict).toBe('violated')
   })
 
-  it('that lose a message let a write wait for ever', () => {
+  it('a lost message blocks a write forever with W = N', () => {
     const constants = { nodes: 2, N: 2, R: 1, W: 2, judge: 'availability', drops: 1 }
     expect(check(dynamo, { constants, properties: ['answered'] }).verdict).toBe('violated')
   })
@@ -194,7 +194,7 @@ describe('the engine', () => {
     { nodes: 2, N: 2, R: 1, W: 2, reads: 2, readRepair: 'sync' },
     { nodes: 3, N: 2, R: 1, W: 1, quorum: 'sloppy', versions: 'vector', writers: 2, readers: 0, crashes: 1, judge: 'durability' },
     { nodes: 2, N: 2, R: 1, W: 1, keys: 2, writers: 2, readers: 0, drops: 1, antiEntropy: true, judge: 'convergence' },
-  ])('counts the states and levels of the reference: %j', (constants) => {
+  ])('counts the same states and levels as the reference explorer: %j', (constants) => {
     const { distinct, generated, depth, levels } = referenceExplore(program(dynamo, { constants }))
     expect(check(dynamo, { constants })).toMatchObject({ distinct, generated, depth, levels })
   })
@@ -206,7 +206,7 @@ type Step =
   | { readonly is: 'get'; readonly node: number }
   | { readonly is: 'lose'; readonly node: number }
 
-/** Nodes of which one may lose its disk, and a client that puts what it has made of some get before. */
+/** Generates sequences of gets, puts, transfers and disk losses. A put uses an earlier get as its context. */
 function runs(nodes: number): fc.Arbitrary<readonly Step[]> {
   const node = fc.nat(nodes - 1)
   return fc.array(
@@ -220,7 +220,7 @@ function runs(nodes: number): fc.Arbitrary<readonly Step[]> {
   )
 }
 
-/** All versions that were made, and which writes each writer had seen, followed through as sets. */
+/** Runs the steps, and returns the nodes, all versions created and each write's causal past as an explicit set. */
 function replayed(count: number, steps: readonly Step[], bug: DynamoBugs) {
   const nodes = Array.from({ length: count }, (_, i) => newNode(i as Id, 1))
   const versions: KeyVersion[] = []
@@ -241,7 +241,7 @@ function replayed(count: number, steps: readonly Step[], bug: DynamoBugs) {
   return { nodes, versions, past }
 }
 
-/** A node makes and keeps a version, as a coordinator does. */
+/** Creates and stores a version at a node, as a coordinator does. */
 function put(node: Node, write: number, context: KeyVersions, bug: DynamoBugs = sound): KeyVersion {
   const dot = { name: node.name, count: countOf(node, 0) + 1 }
   const version = { write, isTombstone: false, clock: clockOf(seenIn(context), dot, bug) }

@@ -16,7 +16,7 @@ describe('clocks', () => {
     readonly steady: { [index: number]: number; readonly length: number }
     readonly left: { [index: number]: number }
   }
-  /** Timers that start together, each counted down by a clock of its own. */
+  /** Timers that start together, each driven by its own clock. */
   const clocks = (count: number, driftEvery: number, isStill = false): ModelClocks<View, State> => ({
     clocks: count,
     driftEvery,
@@ -39,17 +39,17 @@ describe('clocks', () => {
       properties: (on) => ({ over: on.eventually('all run out', (s) => s.left.every((left) => left === 0)) }),
     })
 
-  it('count timers down, which run out in the end', () => {
+  it('eventually expire all timers under fairness', () => {
     for (const driftEvery of [0, 1, 2]) expect(check(timers(4), { constants: { driftEvery } })).toMatchObject({ verdict: 'holds' })
     expect(check(timers(4), { fairness: false }).verdict).toBe('violated')
   })
 
-  it('cannot be told apart where no timer runs, and stand still while time may not pass', () => {
+  it('add no states when no timer runs or time may not pass', () => {
     expect(check(timers(0), { properties: [] })).toMatchObject({ distinct: 1 })
     expect(check(timers(1, true), { properties: [] })).toMatchObject({ distinct: 1 })
   })
 
-  /** A clock and the one that it is measured by: what each has counted, until the latter has come to its end. */
+  /** Counts the ticks of a slow clock, up to `ticks`, and of a second clock that may run ahead. */
   const readings = (ticks: number) =>
     defineModel({
       name: 'readings',
@@ -81,18 +81,18 @@ describe('clocks', () => {
       }),
     })
 
-  it.each([1, 2, 3, 4])('gain a tick in %i on each other, so that they drift apart with time', (driftEvery) => {
+  it.each([1, 2, 3, 4])('drift apart by at most one tick in %i, plus one for rounding', (driftEvery) => {
     for (const ticks of [1, 2, 3, 4, 7]) {
       const most = ticks + Math.floor(ticks / driftEvery) + 1
       expect(check(readings(ticks), { constants: { driftEvery, most } }).verdict, `${ticks} ticks`).toBe('holds')
     }
   })
 
-  it('agree without a drift', () => {
+  it('agree when there is no drift', () => {
     expect(check(readings(5), { constants: { driftEvery: 0, most: 5 } }).verdict).toBe('holds')
   })
 
-  /** One has granted something for so many ticks of its clock; another relies on it for so many ticks of its own. */
+  /** A lease of `granted` ticks on the grantor's clock, which the holder relies on for `relied` ticks of its own. */
   const lease = defineModel({
     name: 'lease',
     about: 'A lease as its two sides measure it',
@@ -102,7 +102,7 @@ describe('clocks', () => {
     properties: (on) => ({ isSafe: on.always('nobody relies on what is over', (s) => s.left[1] === 0 || s.left[0] > 0) }),
   })
 
-  it('allow for leases that are as long as is reckoned, and not a tick longer', () => {
+  it('make a lease of safeLeaseTicks safe, and one tick more unsafe', () => {
     for (const driftEvery of [0, 1, 2, 3, 4, 5]) {
       for (const granted of [2, 3, 4, 5, 6, 7, 8]) {
         const relied = safeLeaseTicks(granted, driftEvery)
@@ -116,7 +116,7 @@ describe('clocks', () => {
 })
 
 describe('failures', () => {
-  it('stop a node, which loses what is volatile and comes back', () => {
+  it('a crashed node loses only its volatile state and eventually restarts', () => {
     interface Node extends CrashableNode {
       disk: number
       memory: number
@@ -144,7 +144,7 @@ describe('failures', () => {
 })
 
 describe('known bugs', () => {
-  it('have an instance each, and one of the corrected model unless that is the default', () => {
+  it('get one instance with the bug, and one without it if its size is given', () => {
     const bugs = violating('safe', { early: { about: 'Too early', constants: { nodes: 2 } }, late: { about: 'Too late' } })
     const sizes = { early: { found: 3, distinct: 7, generated: 9, depth: 4 }, late: { found: 5 } }
     expect(instancesOf({ distinct: 20, generated: 30, depth: 6 }, bugs, sizes)).toEqual([
@@ -157,19 +157,19 @@ describe('known bugs', () => {
 })
 
 describe('links', () => {
-  it('go both ways, pairs one', () => {
+  it('are ordered pairs, whereas pairs are unordered', () => {
     expect(links(3)).toEqual([[0, 1], [0, 2], [1, 0], [1, 2], [2, 0], [2, 1]]) // biome-ignore format: pairs
     expect(pairs(3)).toEqual([[0, 1], [0, 2], [1, 2]]) // biome-ignore format: pairs
   })
 })
 
-describe('lists', () => {
-  it('of effects have none twice, or say which', () => {
+describe('list helpers', () => {
+  it('noneTwice accepts distinct values and names a duplicate', () => {
     expect([noneTwice([]), noneTwice([3, 1, 2])]).toEqual([true, true])
     expect(noneTwice([1, 2, 3, 2, 1])).toBe('2 comes twice: 1, 2, 3, 2, 1')
   })
 
-  it('of rows are constants and what is expected of them', () => {
+  it('rowsOf splits rows into constants and expected words', () => {
     expect(rowsOf({ a: [{}, 'yes', null], b: [{ n: 1 }, 'no', 'no'] })).toEqual({
       rows: { a: { constants: {} }, b: { constants: { n: 1 } } },
       expect: { a: ['yes', null], b: ['no', 'no'] },

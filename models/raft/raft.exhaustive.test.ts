@@ -62,7 +62,7 @@ describe('elections', () => {
     expect(run.server(0)).toMatchObject({ currentTerm: 2, votedFor: 1, role: { is: 'follower' } })
   })
 
-  it('tell a candidate whose term is over of the new one', () => {
+  it('make a candidate with a stale term adopt the newer term and step down', () => {
     const run = story({ servers: 2 }, [server({}), server({ currentTerm: 2 })])
     run.act('timeout', 0)
     run.deliver(0, 1)
@@ -72,7 +72,7 @@ describe('elections', () => {
 })
 
 describe('a restarted server', () => {
-  it('remembers its term, its vote, its log and what it has applied, and nothing else', () => {
+  it('retains only currentTerm, votedFor, the log and lastApplied', () => {
     const before = leader(0, 1, 2, { log: [entry(1, 0)], commitIndex: 1, lastApplied: 1 })
     const run = story({ servers: 2, crashes: 1 }, [before, server({ currentTerm: 1 })])
     run.act('restart', 0)
@@ -82,7 +82,7 @@ describe('a restarted server', () => {
 })
 
 describe('replication', () => {
-  it('commits an entry once a majority holds it, and tells the followers', () => {
+  it('commits an entry once a majority has it, and sends the new commitIndex to followers', () => {
     const run = story({ servers: 3 }, [leader(0, 1, 3), server({ currentTerm: 1 }), server({ currentTerm: 1 })])
     run.act('clientRequest', 0)
     run.act('replicate', [0, 1])
@@ -95,7 +95,7 @@ describe('replication', () => {
     expect(run.server(1)).toMatchObject({ log: [entry(1, 0)], commitIndex: 1, lastApplied: 1 })
   })
 
-  it('backs off where the logs differ, and then replaces what conflicts', () => {
+  it('decrements nextIndex on a mismatch, then replaces the conflicting entries', () => {
     const run = story({ servers: 2, maxLog: 2 }, [
       leader(0, 3, 2, { log: [entry(2, 0)] }),
       server({ currentTerm: 3, log: [entry(1, 1), entry(1, 1, 2)] }),
@@ -110,7 +110,7 @@ describe('replication', () => {
     expect(run.server(1).log).toEqual([entry(2, 0)])
   })
 
-  it('keeps what follows the entries of a request that arrives late', () => {
+  it('does not truncate the log on a late AppendEntries', () => {
     const log = [entry(1, 0), entry(1, 0, 2)]
     const request = { kind: 'appendEntries', term: 1, prevLogIndex: 0, prevLogTerm: 0, entries: [entry(1, 0)], leaderCommit: 0 }
     const run = story({ servers: 2 }, [server({ currentTerm: 1 }), server({ currentTerm: 1, log })], {
@@ -121,7 +121,7 @@ describe('replication', () => {
     expect(run.inFlight(1, 0)).toMatchObject([{ success: true, matchIndex: 1 }])
   })
 
-  it('does not commit an entry of an earlier term by counting, only with one of its own', () => {
+  it('commits an entry of an earlier term only together with one of the current term', () => {
     const run = story({ servers: 2, maxLog: 2 }, [leader(0, 2, 2, { log: [entry(1, 0)] }), server({ currentTerm: 2, log: [entry(1, 0)] })])
     run.act('replicate', [0, 1])
     run.deliver(0, 1)
@@ -134,7 +134,7 @@ describe('replication', () => {
     expect(run.server(0).commitIndex).toBe(2)
   })
 
-  it('awaits one result before it sends the next request, and sends a request again that was lost', () => {
+  it('allows one outstanding AppendEntries per follower, and retries a lost one', () => {
     const run = story({ servers: 2, drops: 1 }, [leader(0, 1, 2), server({ currentTerm: 1 })])
     run.act('clientRequest', 0)
     run.act('replicate', [0, 1])
@@ -146,7 +146,7 @@ describe('replication', () => {
     expect(run.inFlight(0, 1)).toEqual([request])
   })
 
-  it('ignores a result that arrives late', () => {
+  it('ignores a result from an earlier term', () => {
     const late = { kind: 'appendEntriesResult', term: 1, success: false, matchIndex: 0 }
     const before = leader(0, 2, 2)
     const run = story({ servers: 2 }, [before, server({ currentTerm: 2 })], { 'net.inbox[0]': [{ from: 1, message: late }] })
@@ -158,12 +158,12 @@ describe('replication', () => {
 describe('the properties', () => {
   const shared = entry(1, 0)
 
-  it('notice two leaders of one term', () => {
+  it('detect two leaders in one term', () => {
     expect(judge([leader(0, 2, 2), leader(1, 2, 2)])).toEqual(['electionSafety: servers 0 and 1 both lead term 2'])
     expect(judge([leader(0, 1, 2), leader(1, 2, 2)])).toEqual([])
   })
 
-  it('notice a leader that loses an entry', () => {
+  it('detect a leader that deletes an entry', () => {
     const before = place([leader(0, 1, 2, { log: [shared] }), server({})])
     const after = place([leader(0, 1, 2), server({})])
     expect(simulated().judgeStep(before, after).map(said)).toEqual([
@@ -173,7 +173,7 @@ describe('the properties', () => {
     expect(simulated().judgeStep(before, place([server({ currentTerm: 2 }), server({})]))).toEqual([])
   })
 
-  it('notice logs that agree after they have differed', () => {
+  it('detect logs that match at an index but differ before it', () => {
     const logs = [
       [entry(1, 0), entry(2, 0, 2)],
       [entry(1, 1), entry(2, 0, 2)],
@@ -191,7 +191,7 @@ describe('the properties', () => {
     ).toEqual([])
   })
 
-  it('notice a leader without a committed entry', () => {
+  it('detect a leader that lacks a committed entry', () => {
     const other = server({ currentTerm: 1, log: [shared], lastApplied: 1 })
     expect(judge([leader(0, 2, 2), other])).toEqual([
       'leaderCompleteness: server 0 leads term 2, but at index 1 server 0 has no entry and server 1 entry 1 of server 0 in term 1, which is committed',
@@ -200,7 +200,7 @@ describe('the properties', () => {
     expect(judge([leader(0, 2, 2), { ...other, currentTerm: 3 }])).toEqual([])
   })
 
-  it('notice different applied entries, and applied entries that are gone', () => {
+  it('detect applied entries that differ or are missing', () => {
     const applied = (log: RaftEntry[]) => server({ log, commitIndex: 1, lastApplied: 1 })
     expect(judge([applied([entry(1, 0)]), applied([entry(2, 1)])])).toEqual([
       'stateMachineSafety: at index 1 server 0 has applied entry 1 of server 0 in term 1 and server 1 entry 1 of server 1 in term 2',
@@ -211,14 +211,14 @@ describe('the properties', () => {
     expect(judge([applied([shared]), applied([shared])])).toEqual([])
   })
 
-  it('notice a leader that waits in vain', () => {
+  it('report a deadlock when a leader awaits a result that cannot arrive', () => {
     const waiting = leader(0, 2, 2, {}, { awaited: [false, true] })
     const stuck = simulated({ maxLog: 0 })
     const findings = stuck.judge(place([waiting, server({ currentTerm: 2 })], {}, stuck))
     expect(findings.filter(({ kind }) => kind !== 'sometimes').map(({ property }) => property)).toEqual(['noDeadlock'])
   })
 
-  it('do not let two leaders of one term pass for logs that match', () => {
+  it('report a logMatching violation when two leaders of one term append entries', () => {
     const constants = { servers: 3, maxTerm: 1, maxLog: 1, inFlight: 3, crashes: 1 }
     const result = check(raft, { bugs: ['vote-not-persisted'], constants, properties: ['logMatching'] })
     expect(result.violations.map(({ property }) => property)).toEqual(['logMatching'])
@@ -228,18 +228,18 @@ describe('the properties', () => {
 describe('the known bugs', () => {
   const bugs = Object.entries(raft.bugs)
 
-  it('break the properties they name, by the catalogue', () => {
+  it('each have an instance that violates the property that they name', () => {
     const found = instances.flatMap(({ bugs: [bug] = [], expect: property }) => (bug === undefined ? [] : [[bug, property]]))
     expect(found).toEqual(bugs.map(([name, { violates }]) => [name, violates]))
   })
 
-  it('break every property of the paper', () => {
+  it('together violate all five properties of Figure 3', () => {
     const broken = new Set(bugs.map(([, { violates }]) => violates))
     expect([...broken].sort()).toEqual(['electionSafety', 'leaderAppendOnly', 'leaderCompleteness', 'logMatching', 'stateMachineSafety'])
   })
 })
 
-/** An entry that a leader made at an index in a term. */
+/** Returns an entry created by the leader `by`. */
 function entry(term: number, by: number, index = 1): RaftEntry {
   return { term, leader: by, index }
 }
@@ -265,7 +265,7 @@ function simulated(constants: Record<string, number> = {}): Simulation {
   return simulation(program(raft, { constants: { servers: 2, crashes: 0, ...constants } }))
 }
 
-/** A state with these servers, and other slots by name. */
+/** Builds a state from these servers and, by name, other slots. The remaining slots have their initial values. */
 function place(servers: readonly Server[], others: Record<string, unknown> = {}, model: Simulation = simulated()): State {
   const given: Record<string, unknown> = { ...others, ...Object.fromEntries(servers.map((value, i) => [`server[${i}]`, value])) }
   const [initial = []] = model.initialStates()
@@ -283,7 +283,7 @@ function said({ property, message }: Finding): string {
   return `${property}: ${message}`
 }
 
-/** Plays a run step by step. */
+/** Returns a driver that runs the model step by step. */
 function story(constants: Record<string, number>, servers: readonly Server[] = [], others: Record<string, unknown> = {}) {
   const model = simulated({ inFlight: 9, ...constants })
   let now = place(servers, others, model)
@@ -300,7 +300,7 @@ function story(constants: Record<string, number>, servers: readonly Server[] = [
   return {
     act,
     inFlight,
-    /** Hands over the only message between two servers, or the only one of a term. */
+    /** Delivers the only message from one server to another, or the only one with the given term. */
     deliver: (from: number, to: number, term?: number): void => {
       const messages = inFlight(from, to).filter((message) => term === undefined || message.term === term)
       expect(messages).toHaveLength(1)

@@ -17,12 +17,12 @@ const abc = [0, 1, 2] as Id[]
 describe('sessions', () => {
   const log = [write(0, 0, 1), write(1, 0, 2), write(0, 0, 1)]
 
-  it('let a command that comes again take no effect', () => {
+  it('ignore a duplicate command', () => {
     expect(registerAt(log, 3, true)).toBe(2)
     expect(registerAt(log, 3, false)).toBe(1)
   })
 
-  it('tell the next command of a client from a copy of the one before', () => {
+  it("distinguish a client's next command from a duplicate of its previous one", () => {
     expect(registerAt([...log, write(0, 1, 3)], 4, true)).toBe(3)
     expect(registerAt([write(0, 0, 1), write(0, 1, 3), write(0, 0, 1)], 3, true)).toBe(3)
   })
@@ -44,14 +44,14 @@ describe('configurations', () => {
     expect([configurationIndex(log), configurationIndex([entry(1)])]).toEqual([2, 0])
   })
 
-  it('take a majority of the old and one of the new servers while they are joint', () => {
+  it('need separate majorities of the old and new servers during joint consensus', () => {
     expect(decides([0, 1] as Id[], joint, false)).toBe(true)
     expect(decides([0] as Id[], joint, false)).toBe(false)
     expect(decides([1, 2] as Id[], joint, false)).toBe(false)
     expect(decides([1, 2] as Id[], joint, true)).toBe(true)
   })
 
-  it('that differ in one server have majorities that all meet, and others need not', () => {
+  it('always have overlapping majorities if they differ in one server, but not otherwise', () => {
     const subsets = targets(5, [], false)
     const meet = (one: Id[], other: Id[]) =>
       subsets
@@ -73,7 +73,7 @@ describe('compaction', () => {
     snapshot: noSnapshot,
   })
 
-  it('leaves the log what it was for those who judge', () => {
+  it('preserves the full log for property checks', () => {
     const compacted = server()
     compact(compacted, false)
     expect(compacted.log.map(({ term }) => term)).toEqual([0, 1, 1])
@@ -81,7 +81,7 @@ describe('compaction', () => {
     expect(whole(compacted).log).toEqual(server().log)
   })
 
-  it('skips what the snapshot covers in a request that is late', () => {
+  it('strips the entries that the snapshot covers from a late AppendEntries', () => {
     const compacted = server()
     compact(compacted, false)
     const request: AppendEntries = {
@@ -96,7 +96,7 @@ describe('compaction', () => {
     expect(withoutCovered(request, noSnapshot)).toBe(request)
   })
 
-  it('installs a snapshot, and keeps what follows an entry that it has', () => {
+  it('installs a snapshot and retains the entries that follow a matching last entry', () => {
     const leader = server()
     compact(leader, false)
     const request = { kind: 'installSnapshot', term: 1, snapshot: leader.snapshot } as const
@@ -111,7 +111,7 @@ describe('compaction', () => {
   })
 })
 
-describe('the models beside raft', () => {
+describe('the Raft extension models', () => {
   it.each<[Model, Record<string, Json>]>([
     [raftClients, { servers: 2, maxTerm: 1, reads: 'read-index' }],
     [raftClients, { servers: 2, maxTerm: 1, reads: 'lease', electionTimeout: 1 }],
@@ -125,7 +125,7 @@ describe('the models beside raft', () => {
     expect(referenceExplore(program(model, { constants: given }))).toMatchObject({ distinct, generated, depth })
   })
 
-  it('have paths of reads of which only the weak ones break linearizability', () => {
+  it('keep lease and ReadIndex reads linearizable, but not local or unconfirmed reads', () => {
     const verdict = (constants: Record<string, number | boolean | string>, bugs: string[] = []) =>
       check(raftClients, { constants: { isElected: true, ...constants }, bugs, properties: ['linearizable'] }).verdict
     expect(verdict({ reads: 'lease', servers: 2, electionTimeout: 1 })).toBe('holds')

@@ -1,4 +1,4 @@
-/** The models of registers: the monitor in the model and the oracle outside say the same of what clients saw. */
+/** Checks that the monitors inside the register models agree with the standalone oracle on client histories. */
 import { describe, expect, it } from 'vitest'
 import { type CheckResult, check, type Model, program, type State, type Strategy, simulation } from '../../checker/index.ts'
 import { type LevelName, register, type Spec, verify } from '../../properties/index.ts'
@@ -13,7 +13,7 @@ import { singleCopyRegister } from './single-copy.ts'
 interface Watched {
   readonly model: Model
   readonly spec: Spec
-  /** The levels that the properties of these names promise. */
+  /** The consistency level that each property checks, by property name. */
   readonly levels: Readonly<Record<string, LevelName>>
 }
 
@@ -31,7 +31,7 @@ const watched: readonly Watched[] = [
 describe.each(watched.map((one) => ({ ...one, name: one.model.name })))('$name', ({ model, spec, levels }) => {
   const bugs = Object.keys(model.bugs).filter((bug) => (model.bugs[bug]?.violates ?? '') in levels)
 
-  it.each(bugs)('with %s shows its clients what the oracle refuses, in every strategy', (bug) => {
+  it.each(bugs)('with the bug %s, every strategy finds a history that the oracle rejects', (bug) => {
     for (const strategy of ['bfs', 'dfs', 'random', 'pct'] as const) {
       const { violations } = found(model, bug, strategy)
       const property = violations[0]?.property ?? 'nothing'
@@ -43,7 +43,7 @@ describe.each(watched.map((one) => ({ ...one, name: one.model.name })))('$name',
     }
   })
 
-  it.each([null, ...bugs])('has on random walks (bug: %s) the verdict of the oracle', (bug) => {
+  it.each([null, ...bugs])('agrees with the oracle on random walks (bug: %s)', (bug) => {
     const filled = program(model, { bugs: bug === null ? [] : [bug] })
     const run = simulation(filled)
     const verdicts = { holds: 0, violated: 0 }
@@ -53,7 +53,7 @@ describe.each(watched.map((one) => ({ ...one, name: one.model.name })))('$name',
       const events = historyAlong(filled, steps, 'ops')
       for (const [property, level] of Object.entries(levels)) {
         const { verdict } = verify(events, spec, { level })
-        // In a model nothing is wrong before there is anything to judge.
+        // A monitor treats a history with nothing to check as valid.
         const expected = verdict === 'unknown' ? 'holds' : verdict
         expect(violated.has(property) ? 'violated' : 'holds').toBe(expected)
         verdicts[expected as 'holds']++
@@ -65,7 +65,7 @@ describe.each(watched.map((one) => ({ ...one, name: one.model.name })))('$name',
 })
 
 describe.each([lastWriterWinsRegister, growOnlyCounter].map((model) => ({ model, name: model.name })))('$name', ({ model }) => {
-  it.each(Object.keys(model.bugs))('with %s is found out in every strategy, by a path on which the violation occurs', (bug) => {
+  it.each(Object.keys(model.bugs))('with the bug %s, every strategy finds a trace that replays to the violation', (bug) => {
     for (const strategy of ['bfs', 'dfs', 'random', 'pct'] as const) {
       const [violation] = found(model, bug, strategy).violations
       expect(violation?.property, strategy).toBeDefined()
@@ -84,46 +84,46 @@ describe.each([lastWriterWinsRegister, growOnlyCounter].map((model) => ({ model,
 describe.each([lastWriterWinsRegister, growOnlyCounter].map((model) => ({ model, name: model.name })))('$name', ({ model }) => {
   const small = { constants: { replicas: 2 } }
 
-  it('is eventually consistent where messages and healing are not put off for ever', () => {
+  it('is eventually consistent under fairness', () => {
     for (const strategy of ['bfs', 'dfs'] as const) {
       expect(check(model, { ...small, strategy }).properties['eventualConsistency']?.verdict, strategy).toBe('holds')
     }
   })
 
-  it('is not without fairness: a lasso shows replicas that differ for ever', () => {
+  it('is not eventually consistent without fairness, as a lasso shows', () => {
     const { properties } = check(model, { ...small, fairness: false })
     expect(properties['eventualConsistency']?.verdict).toBe('violated')
     expect(properties['eventualConsistency']?.trace?.loop).toEqual(expect.any(Number))
   })
 
-  it.each(['random', 'pct'] as const)('is not known to be so from walks (%s)', (strategy) => {
+  it.each(['random', 'pct'] as const)('leaves eventual consistency inconclusive with walks (%s)', (strategy) => {
     const { properties } = check(model, { ...small, strategy, walks: 20, maxDepth: 40 })
     expect(properties['eventualConsistency']?.verdict).toBe('inconclusive')
   })
 })
 
 describe('local reads at backups', () => {
-  it('are not linearizable, as a witness shows that the oracle refuses, too', () => {
+  it('yield a witness that the oracle finds sequentially consistent but not linearizable', () => {
     const { trace } = check(primaryBackupRegister).properties['staleRead'] ?? {}
     const events = historyAlong(program(primaryBackupRegister), trace?.steps ?? [], 'ops')
     expect(verify(events, register).verdict).toBe('violated')
     expect(verify(events, register, { level: 'sequential' }).verdict).toBe('holds')
   })
 
-  it.each(['readYourWrites', 'monotonicReads', 'sequential'])('of clients that roam are not even %s', (property) => {
-    // Two clients that read twice each: the bug itself takes less.
+  it.each(['readYourWrites', 'monotonicReads', 'sequential'])('violate %s if clients switch replicas', (property) => {
+    // Two clients that read twice each, which is more than the bug's own constants.
     const options = { bugs: ['roaming-clients'], constants: { clients: 2, reads: 2 }, properties: [property] }
     expect(check(primaryBackupRegister, options).violations[0]?.property).toBe(property)
   })
 })
 
-describe('a whole history in the state', () => {
+describe('storing the full history in the state', () => {
   it.each([
     [singleCopyRegister, {}],
     [singleCopyRegister, { clients: 2, reads: 2 }],
     [abdRegister, { replicas: 2, writers: 1, readers: 1, reads: 2 }],
     [abdRegister, { replicas: 2, writers: 2, readers: 0 }],
-  ])('gets the verdict of the monitor, with more states', (model, constants) => {
+  ])('gives the same verdict as the monitor, with more states', (model, constants) => {
     const [monitored, whole] = ['monitor', 'full'].map((history) => check(model, { constants: { ...constants, history } }))
     expect(monitored?.verdict).toBe('holds')
     expect(whole?.verdict).toBe('holds')
@@ -134,7 +134,7 @@ describe('a whole history in the state', () => {
     [singleCopyRegister, 'two-copies'],
     [abdRegister, 'read-without-record'],
     [abdRegister, 'half-is-a-majority'],
-  ])('gets a counterexample as short as the monitor does', (model, bug) => {
+  ])('gives a counterexample of the same length as the monitor', (model, bug) => {
     const [monitored, whole] = ['monitor', 'full'].map((history) => check(model, { constants: { history }, bugs: [bug] }))
     expect(whole?.violations[0]?.depth).toBe(monitored?.violations[0]?.depth)
     expect(whole?.violations[0]?.property).toBe(monitored?.violations[0]?.property)
@@ -145,7 +145,7 @@ function found(model: Model, bug: string, strategy: Strategy): CheckResult {
   return check(model, { bugs: [bug], strategy, walks: 20_000, maxDepth: 60, maxStates: 2_000_000 })
 }
 
-/** A path by a generator of its own: 48 bits of linear congruence, as drand48. */
+/** Takes a random walk with an independent generator: the 48-bit LCG of drand48. */
 function walk(run: ReturnType<typeof simulation>, seed: number): { states: State[]; steps: { action: string; args: readonly never[] }[] } {
   let bits = BigInt(seed)
   const random = (below: number): number => {

@@ -12,14 +12,14 @@ import { tables } from './tables.ts'
 type Constants = Readonly<Record<string, number | string>>
 
 describe('a write', () => {
-  it('is acknowledged and shown at once, where replication is asynchronous', () => {
+  it('is acknowledged and visible at once with asynchronous replication', () => {
     const run = story({ mode: 'async', clients: 'wr' })
     run.act('write', [0, 0], 1)
     expect(run.client(0).answers).toBe(1)
     expect(run.shows()).toEqual([1, null, null])
   })
 
-  it('is shown at once and acknowledged later, with WAIT', () => {
+  it('is visible at once but acknowledged later with WAIT', () => {
     const run = story({ mode: 'wait', acks: 2, clients: 'wr' })
     run.act('write', [0, 0], 1)
     expect(run.shows()).toEqual([1, null, null])
@@ -30,7 +30,7 @@ describe('a write', () => {
     expect(run.client(0).answers).toBe(1)
   })
 
-  it('is not shown by a semi-synchronous primary before it is acknowledged, though a replica may show it', () => {
+  it('is invisible at a semi-synchronous primary until acknowledged, but may be visible at a replica', () => {
     const run = story({ mode: 'semi-sync', reads: 'any-replica', clients: 'w rr' })
     run.act('write', [0, 0], 1)
     run.act('ship', 1)
@@ -49,7 +49,7 @@ describe('a write', () => {
     expect(run.can('answer', [0, 0])).toBe(true)
   })
 
-  it('is one of which nobody knows what became, where its primary is stopped before the acknowledgement', () => {
+  it('is indeterminate if its primary is fenced before the acknowledgement', () => {
     const run = story({ mode: 'semi-sync', clients: 'w rr' })
     run.act('write', [0, 0], 1)
     run.act('fence', 0)
@@ -69,7 +69,7 @@ describe('a session', () => {
     expect(run.can('read', [1, 0])).toBe(true)
   })
 
-  it('with a token for a write that a failover has lost waits for ever, and that is no deadlock', () => {
+  it('with a token for a write lost in a failover waits forever, without a deadlock being reported', () => {
     const run = story({ mode: 'async', reads: 'session-token', clients: 'wr' })
     run.act('write', [0, 0], 1)
     run.act('fence', 0)
@@ -87,7 +87,7 @@ describe('a session', () => {
 })
 
 describe('a failover', () => {
-  it('leaves an old primary that goes on, until it is told: then it throws away what the new one lacks', () => {
+  it('without fencing leaves the old primary running until it follows the new one and truncates its log', () => {
     const run = story({ mode: 'async', failover: 'unfenced', clients: 'w w' })
     run.act('write', [0, 0], 1)
     run.act('promote', 1)
@@ -99,7 +99,7 @@ describe('a failover', () => {
     expect(run.logs()).toEqual([[2], [2], []])
   })
 
-  it('promotes a replica that executes what it has received, and keeps it', () => {
+  it('promotes the most advanced replica, which executes its relay log', () => {
     const run = story({ mode: 'semi-sync', reads: 'any-replica', clients: 'w rr' })
     run.act('write', [0, 0], 1)
     run.act('ship', 2)
@@ -109,7 +109,7 @@ describe('a failover', () => {
     expect(run.shows()).toEqual([null, null, 1])
   })
 
-  it('lets a replica that has not heard of it acknowledge writes of the old primary', () => {
+  it('lets a replica that has missed it acknowledge writes of the old primary', () => {
     const run = story({ mode: 'semi-sync', failover: 'unfenced', clients: 'w w' })
     run.act('promote', 1)
     run.act('write', [0, 0], 1)
@@ -119,7 +119,7 @@ describe('a failover', () => {
     expect(run.can('answer', [0, 0])).toBe(false)
   })
 
-  it('promotes whoever is most advanced in some set of replicas that is large enough', () => {
+  it('may promote exactly the replicas that are most advanced in some large enough set', () => {
     const server = fc.record({ epochs: fc.array(fc.nat(1), { maxLength: 3 }), isUp: fc.boolean() }).map(
       ({ epochs, isUp }): ReplicationServer => ({
         ...newServer(1),
@@ -196,19 +196,19 @@ describe('the table of guarantees', () => {
   }))
   const sessions = names.slice(1, 5)
 
-  it('says that tokens keep what sessions are promised, whatever else fails', () => {
+  it('has all session guarantees hold with session tokens', () => {
     const rowsWithTokens = cells.filter(({ reads }) => reads === 'session-token')
     expect(rowsWithTokens.every(({ holds }) => sessions.every(holds))).toBe(true)
   })
 
-  it('says that only reads at the primary are linearizable, and only where a failover neither loses writes nor leaves two primaries', () => {
+  it('has linearizability only for reads at the primary, with no failover or a fenced and lossless one', () => {
     for (const { mode, reads, failover, holds } of cells) {
       const isSafe = failover === 'none' || (failover === 'fenced' && ['semi-sync', 'sync'].includes(mode))
       expect(holds('linearizable')).toBe(reads === 'primary' && isSafe)
     }
   })
 
-  it('says that acknowledged writes last where nothing fails over, where all replicas have them, or some and the old primary is stopped', () => {
+  it('has durability only without failover, with sync mode, or with acknowledgements and fencing', () => {
     for (const { mode, failover, holds } of cells) {
       expect(holds('durable')).toBe(failover === 'none' || mode === 'sync' || (mode !== 'async' && failover === 'fenced'))
       expect(holds('one primary')).toBe(failover !== 'unfenced' || mode === 'sync')
@@ -216,7 +216,7 @@ describe('the table of guarantees', () => {
     }
   })
 
-  it('says what it costs: a sticky session, a token for a write that is lost and a primary that needs all replicas wait for who is down', () => {
+  it('has no availability after a failover for sticky sessions, tokens of lost writes and sync mode', () => {
     for (const { mode, reads, failover, holds } of cells) {
       if (failover === 'none') expect(holds('available')).toBe(true)
       if (failover === 'fenced' && (mode === 'sync' || reads === 'sticky')) expect(holds('available')).toBe(false)
@@ -225,11 +225,11 @@ describe('the table of guarantees', () => {
     }
   })
 
-  it('has no row in which what is linearizable breaks the promise of a session', () => {
+  it('has all session guarantees hold in every linearizable row', () => {
     for (const { holds } of cells.filter((row) => row.holds('linearizable'))) expect(sessions.every(holds)).toBe(true)
   })
 
-  it.each(['read your writes', 'monotonic reads'])('is right about %s', (column) => {
+  it.each(['read your writes', 'monotonic reads'])('matches the checker in the column %s', (column) => {
     const { property, variants = [] } = columns[column] as (typeof columns)[string]
     const judged = Object.values(rows).map(({ constants }) =>
       check(replication, { constants: { ...constants, ...variants[0]?.constants }, properties: [property] }),
@@ -238,12 +238,12 @@ describe('the table of guarantees', () => {
   })
 })
 
-describe('in the end', () => {
+describe('liveness', () => {
   const constants = { clients: 'w w', promise: 'convergence' }
   const judged = (property: string, options: Readonly<Record<string, unknown>>) =>
     check(replication, { constants, properties: [property], ...options }).verdict
 
-  it.each(['comeToAgree', 'failoverEnds'])('%s, if everybody who can act does at last', (property) => {
+  it.each(['comeToAgree', 'failoverEnds'])('%s holds under fairness, but not without it', (property) => {
     expect(judged(property, {})).toBe('holds')
     expect(judged(property, { fairness: false })).toBe('violated')
   })
@@ -253,16 +253,16 @@ describe('in the end', () => {
     ['positions-are-counts', { ...constants, mode: 'async' }],
     ['non-deterministic-statement', { ...constants, shipping: 'statement' }],
     ['applied-out-of-order', { ...constants, reads: 'any-replica' }],
-  ])('servers never agree with the bug %s', (bug, constants) => {
+  ])('servers fail to converge with the bug %s', (bug, constants) => {
     expect(judged('comeToAgree', { bugs: [bug], constants })).toBe('violated')
   })
 })
 
-describe('the sizes of the catalogue', () => {
+describe('the declared instance sizes', () => {
   const small = instances.filter(({ distinct = Number.POSITIVE_INFINITY }) => distinct < 500)
 
   it.each(small.map((instance) => [JSON.stringify(instance.constants ?? {}), instance]))(
-    'are those of the reference explorer: %s',
+    'match the reference explorer: %s',
     (_, instance) => {
       const { constants = {}, bugs = [], distinct, generated, depth } = instance as (typeof small)[number]
       expect(referenceExplore(program(replication, { constants, bugs }))).toMatchObject({ distinct, generated, depth })
@@ -291,7 +291,7 @@ function candidatesByDefinition(servers: readonly ReplicationServer[], hears: nu
   return up.filter((i) => heard.some((set) => set.includes(i) && isBest(i, set)))
 }
 
-/** Plays a run step by step. Where a choice is left, as of what to write or to execute, it is the first. */
+/** Returns a driver that runs the model step by step. If an action has several choices, it takes the first. */
 function story(constants: Constants) {
   const model = simulation(program(replication, { constants }))
   let [now = []] = model.initialStates()

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { check, type Model } from '../../checker/index.ts'
 import { stores } from './stores.ts'
 
-/** How many settings there are of each kind: C, where clients see one register though a server is cut off; A, where every server goes on serving. */
+/** Counts the settings by CAP class during a partition: C if linearizable, A if every server still serves, and '' if neither. */
 function placesInCap(model: Model): Record<string, number> {
   const places: Record<string, number> = {}
   const holds = (constants: object, property: string): boolean =>
@@ -20,6 +20,6 @@ function placesInCap(model: Model): Record<string, number> {
   return places
 }
 
-it('no setting is consistent and available while a server is cut off: the CAP theorem', () => {
+it('no setting is both consistent and available during a partition (the CAP theorem)', () => {
   expect(placesInCap(stores)).toEqual({ '': 67, C: 10, A: 13 })
 })

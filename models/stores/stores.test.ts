@@ -1,14 +1,14 @@
-/** Why stores promise what they do: rules that follow from their settings alone, held against what searches find. */
+/** Checks the tables of the stores model against closed-form rules derived from the settings. */
 import { expect, it } from 'vitest'
 import type { Settings } from './settings.ts'
 import { tables } from './tables.ts'
 
-/** The words of a row, in the order of the columns. */
+/** Predicts the labels of a row, in column order. */
 function words({ control, storage, replication, scope, failover, reads, standIns }: Settings): string[] {
   const isReplaced = failover !== 'none' && failover !== 'peers'
   const isCopied = replication !== 'async'
   const isFenced = failover === 'fenced'
-  /** Whether a server needs others to take a write, and to answer a read. */
+  /** Whether a server can accept a write, and answer a read, without reaching another server. */
   const [writesAlone, readsAlone] = [standIns || replication !== 'both', standIns || reads !== 'quorum']
   return [
     isCopied || (storage === 'synced' && !isReplaced) ? 'kept' : storage === 'memory' && failover === 'none' ? 'lost' : 'last',
@@ -23,7 +23,7 @@ function words({ control, storage, replication, scope, failover, reads, standIns
   ]
 }
 
-it.each(Object.entries(tables))('the words of %s follow from the settings', (_, { rows, expect: expected }) => {
+it.each(Object.entries(tables))('the expected labels of the table %s follow from the settings', (_, { rows, expect: expected }) => {
   const reckoned = Object.entries(rows).map(([name, { constants }]) => [name, words(constants as unknown as Settings)])
   expect(Object.fromEntries(reckoned)).toEqual(expected)
 })

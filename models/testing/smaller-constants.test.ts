@@ -1,11 +1,11 @@
-/** The search for smaller constants, where it is known what there is to find. */
+/** Tests the search for smaller constants on a model whose minimal constants are known. */
 import { describe, expect, it } from 'vitest'
 import { cell, defineModel, type Model } from '../../checker/index.ts'
 import { smallerConstants } from './smaller-constants.ts'
 
 type Constants = Readonly<Record<string, number | boolean>>
 
-/** Counts to the top, and with the bug one further, unless the top is 1. */
+/** A counter that stops at `top`. With the bug it goes one further, unless `top` is 1. */
 function counter(constants: Constants): Model {
   return defineModel({
     name: 'counter',
@@ -46,42 +46,42 @@ function counter(constants: Constants): Model {
   })
 }
 
-describe('smaller constants', () => {
+describe('smallerConstants', () => {
   const told = (constants: Constants): string[] =>
     smallerConstants(counter(constants), 'no-stop').found.map(({ constant, value }) => `${constant}=${value}`)
 
-  it('are none where any change of one constant hides the bug', () => {
+  it('finds nothing if every single change hides the bug', () => {
     expect(told({ top: 2, most: 3 })).toEqual([])
   })
 
-  it('are all lower numbers that show the bug', () => {
+  it('finds every lower number that reproduces the bug', () => {
     expect(told({ top: 4, most: 5 })).toEqual(['top=3', 'top=2'])
     expect(told({ top: 2, most: 5 })).toEqual(['most=4', 'most=3'])
   })
 
-  it('are numbers that the bug brings for nothing, and not those that it leaves alone', () => {
+  it('reports an irrelevant number only if the bug declares it', () => {
     expect(told({ top: 2, most: 3, unused: 2 })).toEqual(['unused=1', 'unused=0'])
   })
 
-  it('are not numbers that stand for more', () => {
+  it('skips a lower value that enlarges the state space', () => {
     expect(smallerConstants(counter({ top: 2, most: 3 }), 'no-stop').tried).not.toContainEqual({ constant: 'width', value: 0 })
   })
 
-  it('are not those where the corrected model does not hold', () => {
+  it('skips values at which the correct model does not hold', () => {
     expect(smallerConstants(counter({ top: 2, most: 3 }), 'no-stop').tried).not.toContainEqual({ constant: 'most', value: 1 })
   })
 
-  it('are flags without which there are fewer states, and not those with which there are', () => {
+  it('flips a flag only if that removes states', () => {
     expect(told({ top: 2, most: 3, hasRest: true })).toEqual(['hasRest=false'])
   })
 
-  it('are undecided at a limit', () => {
+  it('reports a change as undecided when the search reaches a limit', () => {
     const { found, undecided } = smallerConstants(counter({ top: 4, most: 5 }), 'no-stop', { maxStates: 2 })
     expect(found).toEqual([])
     expect(undecided).toContainEqual({ constant: 'top', value: 3 })
   })
 
-  it('are looked for only where the corrected model holds', () => {
+  it("throws if the correct model does not hold at the bug's constants", () => {
     expect(() => smallerConstants(counter({ top: 4, most: 3 }), 'no-stop')).toThrow(/does not hold/)
   })
 })

@@ -30,28 +30,31 @@ const programs = fc
     ],
   )
 
-/** Two transactions each; larger ones take longer. */
+/** Workloads with fewer than four transactions. Larger ones are slow. */
 const small = workloadNames.filter((name) => workloads[name].length < 4)
 
-describe('what is committed', () => {
+describe('the committed transactions', () => {
   const serializable = controlNames.filter((name) => promises[name] === 'strict-serializable')
 
-  it.each(serializable)('under %s is what some serial order gives, in every workload', (control) => {
+  it.each(serializable)('under %s are equivalent to a serial order in every workload', (control) => {
     for (const workload of workloadNames) {
       for (const db of endings(control, workloads[workload]))
         expect(serialOrder(db, workloads[workload]), `${workload}: ${text(db)}`).not.toBe(null)
     }
   })
 
-  it.each(['wait-die', 'wound-wait', 'no-wait', 'timeout'] as const)('under two-phase locking with %s, too', (policy) => {
-    for (const workload of small) {
-      const all = endings('two-phase-locking', workloads[workload], policy)
-      expect(all.length).toBeGreaterThan(0)
-      for (const db of all) expect(serialOrder(db, workloads[workload]), `${workload}: ${text(db)}`).not.toBe(null)
-    }
-  })
+  it.each(['wait-die', 'wound-wait', 'no-wait', 'timeout'] as const)(
+    'under two-phase locking with %s are equivalent to a serial order',
+    (policy) => {
+      for (const workload of small) {
+        const all = endings('two-phase-locking', workloads[workload], policy)
+        expect(all.length).toBeGreaterThan(0)
+        for (const db of all) expect(serialOrder(db, workloads[workload]), `${workload}: ${text(db)}`).not.toBe(null)
+      }
+    },
+  )
 
-  it.each(controlNames)('under %s is serializable by the graph exactly if it is so by trying all orders', (control) => {
+  it.each(controlNames)('under %s have an acyclic graph iff brute force finds a serial order', (control) => {
     for (const workload of small) {
       for (const db of endings(control, workloads[workload])) {
         const done = ids(db.transactions.length).filter((t) => db.transactions[t]?.status === 'committed')
@@ -61,7 +64,7 @@ describe('what is committed', () => {
     }
   })
 
-  it.each(serializable)('under %s is so whatever two transactions do, all of which end', (control) => {
+  it.each(serializable)('under %s are serializable, and all terminate, for random pairs of programs', (control) => {
     const policies =
       control === 'two-phase-locking' ? deadlockPolicies.filter((policy) => policy !== 'undetected') : (['detection'] as const)
     fc.assert(
@@ -75,14 +78,17 @@ describe('what is committed', () => {
     )
   })
 
-  it.each(['snapshot-first-committer-wins', 'snapshot-first-updater-wins'] as const)('under %s has one snapshot each', (control) => {
-    fc.assert(
-      fc.property(fc.array(programs, { minLength: 2, maxLength: 2 }), (workload) => {
-        for (const db of endings(control, workload)) expect(seesOneSnapshot(db), text(db)).toBe(true)
-      }),
-      parameters,
-    )
-  })
+  it.each(['snapshot-first-committer-wins', 'snapshot-first-updater-wins'] as const)(
+    'under %s each read from a single snapshot',
+    (control) => {
+      fc.assert(
+        fc.property(fc.array(programs, { minLength: 2, maxLength: 2 }), (workload) => {
+          for (const db of endings(control, workload)) expect(seesOneSnapshot(db), text(db)).toBe(true)
+        }),
+        parameters,
+      )
+    },
+  )
 
   it.each(controlNames.filter((name) => !serializable.includes(name)))('under %s need not be serializable', (control) => {
     const broken = small.filter((workload) =>
@@ -92,7 +98,7 @@ describe('what is committed', () => {
   })
 })
 
-describe('the read-only anomaly, as Fekete and the O’Neils tell it', () => {
+describe('the read-only anomaly of Fekete, O’Neil and O’Neil', () => {
   const story = ['begin 0', 'read 0 x', 'read 0 y', 'begin 1', 'update 1 x', 'commit 1', 'begin 2', 'read 2 x', 'read 2 y', 'commit 2']
 
   it('commits under snapshot isolation', () => {
@@ -105,7 +111,7 @@ describe('the read-only anomaly, as Fekete and the O’Neils tell it', () => {
     expect(statuses(end)).toEqual(['aborted', 'committed', 'committed'])
   })
 
-  it('cannot happen without who only reads', () => {
+  it('does not occur without the read-only transaction', () => {
     const end = told({ control: 'serializable-snapshot', workload: 'read-only-anomaly' }, [...story.slice(0, 6), 'write 0 y', 'commit 0'])
     expect(statuses(end)).toEqual(['committed', 'committed', 'ready'])
   })
@@ -115,7 +121,7 @@ describe('the anomalies of Hermitage that are not in the paper', () => {
   const found = (constants: Record<string, string>, property: string): string =>
     check(transactions, { constants, properties: [property] }).verdict
 
-  it('need reads of what is not committed: intermediate reads, circular information flow, and what vanishes', () => {
+  it('G1b, G1c and OTV occur under read uncommitted, but not under read committed', () => {
     for (const [workload, judge, property] of [
       ['intermediate-read', 'read-committed', 'isolated'],
       ['circular-flow', 'read-committed', 'isolated'],
@@ -128,7 +134,7 @@ describe('the anomalies of Hermitage that are not in the paper', () => {
     }
   })
 
-  it('in writes happen under read committed, and not with snapshots', () => {
+  it('phantoms and read skew in updates occur under read committed, but not under snapshot isolation', () => {
     for (const workload of ['phantom-in-write', 'read-skew-in-write']) {
       const verdicts = ['mvcc-read-committed', 'snapshot-first-updater-wins'].map((control) =>
         found({ control, workload, judge: 'serializable' }, 'isolated'),
@@ -139,23 +145,23 @@ describe('the anomalies of Hermitage that are not in the paper', () => {
 })
 
 describe('the histories of the paper', () => {
-  it('H5, a write skew, are run by snapshot isolation', () => {
+  it('snapshot isolation allows H5 (write skew)', () => {
     const run = ['begin 0', 'begin 1', 'read 0 x', 'read 1 y', 'write 0 y', 'write 1 x', 'commit 0', 'commit 1']
     expect(statuses(told({ control: 'snapshot-first-committer-wins', workload: 'write-skew' }, run))).toEqual(['committed', 'committed'])
   })
 
-  it('H4, a lost update, end with the abort of the second who commits under snapshot isolation', () => {
+  it('snapshot isolation aborts the second committer in H4 (lost update)', () => {
     const run = ['begin 0', 'begin 1', 'read 0 x', 'read 1 x', 'write 1 x', 'commit 1', 'write 0 x', 'commit 0']
     expect(statuses(told({ control: 'snapshot-first-committer-wins', workload: 'lost-update' }, run))).toEqual(['aborted', 'committed'])
   })
 
-  it('H1, an inconsistent analysis, are run by read uncommitted; read committed waits', () => {
+  it('read uncommitted allows H1 (inconsistent analysis), and read committed blocks it', () => {
     const run = ['begin 0', 'write 0 x', 'begin 1', 'read 1 x']
     expect(told({ control: 'read-uncommitted', workload: 'dirty-read' }, run)).not.toBe(null)
     expect(() => told({ control: 'read-committed-locking', workload: 'dirty-read' }, run)).toThrow()
   })
 
-  it('with a cursor that has moved on, let others write where it was', () => {
+  it('cursor stability lets another transaction write an item only after the cursor has moved on', () => {
     const run = ['begin 0', 'fetch 0 x', 'begin 1', 'move 0', 'write 1 x']
     expect(told({ control: 'cursor-stability', workload: 'read-skew-by-cursor' }, run)).not.toBe(null)
     const without = run.filter((step) => step !== 'move 0')
@@ -163,7 +169,7 @@ describe('the histories of the paper', () => {
   })
 })
 
-describe('transactions that want what another one has', () => {
+describe('lock conflicts', () => {
   const crossed = ['begin 0', 'begin 1', 'update 0 x', 'update 1 y']
   const crossing = (deadlocks: DeadlockPolicy) => ({ control: 'two-phase-locking', workload: 'crossing-updates', deadlocks })
 
@@ -172,12 +178,12 @@ describe('transactions that want what another one has', () => {
     expect(statuses(told(crossing('wait-die'), [...crossed, 'update 1 x']))).toEqual(['running', 'aborted'])
   })
 
-  it('wound-wait: the older has the younger aborted, the younger waits', () => {
+  it('wound-wait: the older aborts the younger, the younger waits', () => {
     expect(statuses(told(crossing('wound-wait'), [...crossed, 'update 0 y']))).toEqual(['running', 'aborted'])
     expect(() => told(crossing('wound-wait'), [...crossed, 'update 1 x'])).toThrow()
   })
 
-  it('no-wait: whoever asks is aborted', () => {
+  it('no-wait: the requester is aborted', () => {
     expect(statuses(told(crossing('no-wait'), [...crossed, 'update 0 y']))).toEqual(['aborted', 'running'])
     expect(statuses(told(crossing('no-wait'), [...crossed, 'update 1 x']))).toEqual(['running', 'aborted'])
   })
@@ -189,12 +195,12 @@ describe('transactions that want what another one has', () => {
     expect(() => told(crossing('detection'), [...crossed.slice(0, 3), 'breakDeadlock 0'])).toThrow()
   })
 
-  it('wait for ever if nobody looks', () => {
+  it('undetected: a cycle of waits is reported as a deadlock', () => {
     const { violations } = check(transactions, { constants: crossing('undetected') })
     expect(violations.map(({ property }) => property)).toEqual(['noDeadlock'])
   })
 
-  it('never do so in a cycle, if they want it in the same order', () => {
+  it('cause no deadlock if locks are taken in the same order', () => {
     const properties = ['noWaitCircle']
     const found = (['crossing-updates', 'ordered-updates'] as const).map(
       (workload) => check(transactions, { constants: { workload, judge: 'costs' }, properties }).verdict,
@@ -202,14 +208,14 @@ describe('transactions that want what another one has', () => {
     expect(found).toEqual(['violated', 'holds'])
   })
 
-  it('lose all that they have done, and not only the statement, if they have waited for too long', () => {
+  it('timeout: rolls back the whole transaction, not only the statement', () => {
     const run = ['begin 0', 'write 0 y', 'begin 1', 'write 1 x', 'timeOut 1', 'rollback 0', 'begin 2', 'read 2 x', 'read 2 y']
     const [, waited, reader] = told({ control: 'mvcc-read-committed', workload: 'blocked-write', deadlocks: 'timeout' }, run)
     expect(waited?.status).toBe('aborted')
     expect(reader?.reads.map(({ version }) => version)).toEqual([null, null])
   })
 
-  it('come to an end only if those who can go on do so', () => {
+  it('let all transactions terminate under fairness, but not without it', () => {
     const fair = check(transactions, { constants: crossing('detection') })
     const unfair = check(transactions, { constants: crossing('detection'), fairness: false })
     expect([fair, unfair].map(({ properties }) => properties['everyoneEnds']?.verdict)).toEqual(['holds', 'violated'])
@@ -233,14 +239,14 @@ describe('the model', () => {
     })
   })
 
-  it('lets a single snapshot be taken late, and not one per key', () => {
+  it('accepts a snapshot taken at the first step, but not a separate snapshot per key', () => {
     const constants = { control: 'snapshot-first-committer-wins', workload: 'read-skew', snapshot: 'at-first-step' }
     expect(check(transactions, { constants }).verdict).toBe('holds')
     expect(check(transactions, { constants, bugs: ['snapshot-at-first-read'] }).verdict).toBe('violated')
   })
 })
 
-/** All databases in which a workload can end under a control, found by plain search, without the engine. */
+/** Returns all terminal databases of a workload under a control, using a plain search that is independent of the engine. */
 function endings(
   control: ControlName,
   programs: readonly TransactionProgram[],
@@ -276,7 +282,7 @@ function text(db: Database): string {
   return JSON.stringify(db)
 }
 
-/** An order of those who have committed in which they would have seen and left the same, run one after the other. */
+/** Returns a serial order of the committed transactions that gives the same reads and final versions, or null. */
 function serialOrder(db: Database, programs: readonly TransactionProgram[]): readonly Id[] | null {
   const done = ids(db.transactions.length).filter((t) => db.transactions[t]?.status === 'committed')
   return orders(done).find((order) => isExplained(db, programs, order)) ?? null
@@ -289,7 +295,7 @@ function isExplained(db: Database, programs: readonly TransactionProgram[], orde
     for (const { is, key } of programs[t] ?? []) {
       if (is === 'readRows') reads.push(['p', newest.p], ['q', newest.q])
       if (key !== null && is !== 'write') reads.push([key, newest[key]])
-      // A row that is not there is not written by a statement that would change it.
+      // An update does not write an absent row.
       if (key !== null && (is === 'write' || (is === 'update' && (!rows.includes(key) || newest[key] !== null)))) newest[key] = t
     }
     const { reads: all } = db.transactions[t] as RunningTransaction
@@ -305,7 +311,7 @@ function orders(of: readonly Id[]): readonly (readonly Id[])[] {
   return of.flatMap((first) => orders(of.filter((t) => t !== first)).map((rest) => [first, ...rest]))
 }
 
-/** Whether what each transaction has read of others is what was there after the first so many commits. */
+/** Returns whether each transaction's reads of other transactions' writes match one prefix of the commit order. */
 function seesOneSnapshot(db: Database): boolean {
   return db.transactions.every(({ reads }, t) =>
     [...db.commits.keys(), db.commits.length].some((count) => {
@@ -316,14 +322,14 @@ function seesOneSnapshot(db: Database): boolean {
   )
 }
 
-/** The graph has no place for those who were aborted; to have read from them is what is wrong then. */
+/** Returns whether `t` read from an aborted transaction, which the serialization graph does not represent. */
 function readsAborted(db: Database, t: Id): boolean {
   return (db.transactions[t] as RunningTransaction).reads.some(
     ({ version }) => version !== null && db.transactions[version]?.status === 'aborted',
   )
 }
 
-/** The transactions after a run, given as actions with their arguments. It throws where the control does not let a step through. */
+/** Runs steps given as `action arg...` and returns the transactions. Throws if a step is not enabled. */
 function told(constants: Record<string, string>, run: readonly string[]): readonly RunningTransaction[] {
   const model = simulation(program(transactions, { constants }))
   const [initial = []] = model.initialStates()

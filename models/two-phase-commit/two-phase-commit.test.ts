@@ -9,7 +9,7 @@ const becomes = (progress: Progress) => (s: { readonly rm: FamilyDraft<Progress>
   s.rm[i] = progress
 }
 
-/** What the protocol is for: Gray & Lamport 2006, section 2, and their specification TCommit. */
+/** The abstract specification TCommit (Gray & Lamport 2006, section 2). */
 function transactionCommit(mayAbort: boolean): Model {
   return defineModel({
     name: 'transaction-commit',
@@ -42,7 +42,7 @@ function checkedAs(abstract: Model): CheckResult {
   return check({ ...twoPhaseCommit, spec: { ...twoPhaseCommit.spec, properties } }, { constants: { resourceManagers: 3 } })
 }
 
-it('implements transaction commit, as its authors prove', () => {
+it('refines TCommit, but not a variant of it without aborts', () => {
   expect(checkedAs(transactionCommit(true))).toMatchObject({ verdict: 'holds', distinct: 288 })
   expect(checkedAs(transactionCommit(false)).properties['refines']?.message).toBe(
     'no step of transaction-commit leads from rm[0] "working" to rm[0] "aborted"',
