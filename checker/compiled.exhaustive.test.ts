@@ -424,7 +424,17 @@ function explored(model: Model, set: Setting, maxStates: number): Explored {
   for (const _ of initial.search());
   const findings = new Findings(1, (property) => judge.retire(property), { space })
   const journal = set.isLeft ? { journal: new KeptSearch(true) } : {}
-  const run = bfs({ space, judge, findings, limits: limits({ maxStates }), done: null, initial, workers: set.workers ?? 1, ...journal })
+  const run = bfs({
+    space,
+    judge,
+    findings,
+    limits: limits({ maxStates }),
+    done: null,
+    initial,
+    workers: set.workers ?? 1,
+    canSpill: set.isLeft === true,
+    ...journal,
+  })
   let next = run.next()
   while (!next.done) next = run.next()
   const { size } = space.table

@@ -1,11 +1,9 @@
-/** The rules for options that are accepted but have no effect. Each such option gets a warning. */
-import { counted } from '../core/text/quantities.ts'
+/** Words the warnings for options that have no effect: the downgrades of a `SearchPlan`, and those that depend on a result or a command. */
 import type { Program } from './language/program.ts'
 import { livenessKinds } from './language/properties.ts'
+import { type Downgrade, downgradeReason, type SearchPlan } from './plan.ts'
 import type { CheckResult } from './search/result.ts'
 import type { CheckOptions } from './strategies/check-options.ts'
-import { canShareWalks } from './strategies/walk-batches.ts'
-import { blocks } from './strategies/walks.ts'
 
 /** Options as the user gave them. Defaults that a caller fills in must be left out. */
 export type OptionUse = CheckUse | SweepUse | ValidateUse | AssignmentsUse
@@ -16,8 +14,10 @@ interface CheckUse {
   readonly result: CheckResult
   /** Builds the checked program with its declared fairness. Called only by the rules that need it. */
   readonly buildProgram: () => Program
-  /** Whether the caller can spread random walks over threads. Only the command line can, since each thread loads the model's file. */
-  readonly hasWalkThreads: boolean
+  /** The plan for `options`. */
+  readonly plan: SearchPlan
+  /** The name of the program's VIEW, if it has one. */
+  readonly viewName?: string | undefined
 }
 
 interface SweepUse {
@@ -76,23 +76,15 @@ function applyRules(use: OptionUse): readonly Rule[] {
 }
 
 function applyCheckRules(use: CheckUse): readonly Rule[] {
-  const { options, result, buildProgram } = use
-  const { strategy, witness, unreduced } = result
-  const onlyWalks = (strategy === 'bfs' || strategy === 'dfs') && `it applies only to the strategies random and pct, not to ${strategy}`
+  const { options, plan, result, buildProgram, viewName = 'VIEW' } = use
+  const planned = (option: Downgrade['option']): string | false => downgradeReason(plan, option) ?? false
   const kinds = Object.values(result.properties).map(({ kind }) => kind)
   const livenessCount = kinds.filter((kind) => livenessKinds.some((liveness) => liveness === kind)).length
-  const view = strategy === 'bfs' ? null : buildProgram().alikeBy
   return [
-    ['--seed', options.seed !== undefined && onlyWalks],
-    ['--walks', options.walks !== undefined && onlyWalks],
-    [
-      '--bug-depth (bugDepth)',
-      options.bugDepth !== undefined && strategy !== 'pct' && `it applies only to the strategy pct, not to ${strategy}`,
-    ],
-    [
-      '--max-violations (maxViolations)',
-      (options.maxViolations ?? 1) > 1 && witness !== null && 'a search for a witness stops at the first one',
-    ],
+    ['--seed', planned('seed')],
+    ['--walks', planned('walks')],
+    ['--bug-depth (bugDepth)', planned('bugDepth')],
+    ['--max-violations (maxViolations)', planned('maxViolations')],
     ['--no-fairness (fairness: false)', options.fairness === false && explainUnusedFairness(livenessCount, buildProgram)],
     [
       '--minimize',
@@ -101,9 +93,9 @@ function applyCheckRules(use: CheckUse): readonly Rule[] {
         livenessCount === kinds.length &&
         'only liveness properties were checked, and their counterexamples are not minimized',
     ],
-    ['--workers', (options.workers ?? 1) > 1 && result.workers === 1 && explainSingleThread(use)],
-    [view?.name ?? 'VIEW', view !== null && `it applies only to the strategy bfs, so ${strategy} distinguishes all states`],
-    ['SYMMETRY', unreduced !== null && `the model was explored without symmetry (${unreduced})`],
+    ['--workers', (options.workers ?? 1) > 1 && result.workers === 1 && (planned('workers') || explainUnusedWorkers(use))],
+    [viewName, planned('view')],
+    ['SYMMETRY', planned('symmetry') && `the model was explored without symmetry (${planned('symmetry')})`],
   ]
 }
 
@@ -118,17 +110,8 @@ function explainUnusedFairness(livenessCount: number, buildProgram: () => Progra
 const parallelFromStates = 200_000
 
 /** Returns `false` if the search could have used more threads but finished before it needed them. */
-function explainSingleThread({ options, result, buildProgram, hasWalkThreads }: CheckUse): string | false {
-  if (result.strategy === 'dfs') return 'a depth-first search uses one thread'
-  if (result.strategy !== 'bfs') {
-    if (!hasWalkThreads) return 'only the command line spreads random walks over threads'
-    return (
-      !canShareWalks(buildProgram(), options) &&
-      `walks are spread over threads only if there are more than ${counted(blocks.walks)}, and no liveness properties, --max-states or --max-violations`
-    )
-  }
-  if (result.symmetry !== null) return 'a search with symmetry reduction uses one thread'
-  if (result.alikeBy !== null) return `a search with ${result.alikeBy} uses one thread`
+function explainUnusedWorkers({ options, result }: CheckUse): string | false {
+  if (result.strategy !== 'bfs') return false
   // A resumed search may have had little left to explore.
   const isLarge = result.distinct >= parallelFromStates && !options.journal?.saved
   return (

@@ -1,7 +1,7 @@
 /** Compares VIEW with a plain breadth-first search that follows TLC's semantics. */
 import { describe, expect, it } from 'vitest'
-import { requireKeepable } from '../checker/check.ts'
 import { check, program } from '../checker/index.ts'
+import { planCheckpoints } from '../checker/plan.ts'
 import { replay } from '../traces/document/replay.ts'
 import { specification } from './testing/specification.ts'
 
@@ -134,7 +134,7 @@ Values == [f |-> f, s |-> s]`
 
   it('rejects checkpointing when the configuration has a VIEW', () => {
     const model = specification(clock, `${given(12)} SPECIFICATION Spec VIEW Hands`)
-    expect(() => requireKeepable(program(model), {})).toThrow('--disk and --resume do not support VIEW Hands')
+    expect(() => planCheckpoints(program(model))).toThrow('--disk and --resume do not support VIEW Hands')
   })
 
   it('disables SYMMETRY and reports the reason', () => {

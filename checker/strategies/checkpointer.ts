@@ -7,17 +7,10 @@ import { isOutOfMemory } from '../../core/budget.ts'
 import { clock } from '../../core/clock.ts'
 import { badOption } from '../../core/errors.ts'
 import type { Space } from '../engine/space.ts'
-import type { Program } from '../language/program.ts'
-import { isLiveness } from '../language/properties.ts'
 import type { Checkpoint, Journal, SavedFound } from '../search/checkpoint.ts'
 import type { Found } from '../search/findings.ts'
 import type { PerState, Search } from '../search/search.ts'
 import { StateBlocks } from './state-blocks.ts'
-
-/** Whether states can stay in a journal. Liveness is decided on a graph of all of them, which takes more memory than they do. */
-export function canLeaveStates({ properties }: Program): boolean {
-  return ![...properties.values()].some(isLiveness)
-}
 
 /** Tests set this to 0, to have each level saved. */
 export const saving: { everyMs: number } = { everyMs: 2000 }

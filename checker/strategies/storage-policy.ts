@@ -11,7 +11,6 @@ import { type CompiledCheck, CompiledSearch } from '../wasm/compiled-search.ts'
 import { KeptStates } from '../wasm/external-set.ts'
 import { tuning } from '../wasm/tuning.ts'
 import { workersWithin } from '../wasm/worker-pool.ts'
-import { canLeaveStates } from './checkpointer.ts'
 import { HeldStates } from './memory-block-store.ts'
 import { StateBlocks } from './state-blocks.ts'
 
@@ -45,9 +44,9 @@ export class StateKeeper {
     this.#search = search
     this.#parents = parents
     this.#found = found
-    this.#workers = reduction === undefined ? workersWithin(limits.memoryMax, search.workers ?? 1) : 1
+    this.#workers = workersWithin(limits.memoryMax, search.workers ?? 1)
     this.#held = reduction?.orbits && journal === undefined ? new HeldStates() : null
-    this.#disk = journal?.store !== undefined && canLeaveStates(space.machine.program) ? inJournal : null
+    this.#disk = search.canSpill === true ? inJournal : null
     this.#isCompilable = reduction?.orbits ? (this.#disk ?? this.#held) !== null : space.table instanceof StateTable
   }
 

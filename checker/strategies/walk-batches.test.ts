@@ -8,9 +8,9 @@ import { effort } from '../../core/testing/effort.ts'
 import { check, walkShares } from '../check.ts'
 import type { Model } from '../language/model.ts'
 import { program } from '../language/program.ts'
+import { planSearch } from '../plan.ts'
 import { randomModel } from '../testing/random-model.ts'
 import type { CheckOptions } from './check-options.ts'
-import { canShareWalks } from './walk-batches.ts'
 import { blocks, type WalkShare } from './walks.ts'
 
 const { walks: usual } = blocks
@@ -49,7 +49,7 @@ describe.each(['random', 'pct'] as const)('%s', (strategy) => {
       fc.property(randomModel, fc.nat(), ({ model }, seed) => {
         const options = { strategy, seed, walks: 22, maxDepth: 8 }
         try {
-          fc.pre(canShareWalks(program(model), options))
+          fc.pre(planSearch(program(model), { ...options, workers: 2 }, { hasWalkThreads: true }).workers > 1)
         } catch (error) {
           fc.pre(!isUserError(error))
           throw error

@@ -5,13 +5,10 @@
 
 import { sortBy } from '../../core/collections.ts'
 import { Space } from '../engine/space.ts'
-import type { Program } from '../language/program.ts'
-import { isLiveness } from '../language/properties.ts'
 import { Findings } from '../search/findings.ts'
 import type { Progress } from '../search/result.ts'
 import type { Search } from '../search/search.ts'
 import { type How, traceOf } from '../search/traces.ts'
-import type { CheckOptions } from './check-options.ts'
 import type { SharedWalks, WalkShare } from './walks.ts'
 import { blocks, type WalkExploration } from './walks.ts'
 
@@ -21,12 +18,6 @@ export interface WalkTurns {
   next(): number | null
   /** To be called where no block is needed after that one. */
   end(): void
-}
-
-/** Whether there are walks to share, and none depends on what others have found. */
-export function canShareWalks({ properties }: Program, { strategy, walks = 0, maxStates, maxViolations = 1 }: CheckOptions): boolean {
-  const isWalking = (strategy === 'random' || strategy === 'pct') && walks > blocks.walks
-  return isWalking && maxStates === undefined && maxViolations === 1 && ![...properties.values()].some(isLiveness)
 }
 
 /** Takes walks of a search, block by block. */

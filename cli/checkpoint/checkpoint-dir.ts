@@ -7,11 +7,10 @@
 import { existsSync, mkdirSync, readdirSync, statfsSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { memoryUsage } from 'node:process'
-import { requireKeepable } from '../../checker/check.ts'
 import type { Program } from '../../checker/index.ts'
+import { planCheckpoints } from '../../checker/plan.ts'
 import { type Checkpoint, type Journal, semanticsVersion } from '../../checker/search/checkpoint.ts'
 import { statesMax } from '../../checker/store/fingerprint-index.ts'
-import { canLeaveStates } from '../../checker/strategies/checkpointer.ts'
 import { memoryLimit } from '../../checker/strategies/limits.ts'
 import { pick } from '../../core/collections.ts'
 import { thrownText, UserError } from '../../core/errors.ts'
@@ -63,7 +62,7 @@ const startOver = 'start a new search with --disk in another directory'
 
 /** @throws UserError if the directory is in use, or does not hold what the flag requires */
 export function openCheckpoint(flag: '--disk' | '--resume', directory: string, cwd: string, search: SearchToSave): OpenedCheckpoint {
-  requireKeepable(search.instance, search.request)
+  planCheckpoints(search.instance, search.request.strategy)
   const root: Location = {
     path: resolve(cwd, directory),
     shown: directory,
@@ -255,7 +254,7 @@ const bytesPerState = { spilled: 12, withGraph: 80, onDisk: 20 }
 
 function describeCapacity(path: string, { instance, request }: SearchToSave): string {
   const free = Math.max(0, memoryLimit(request) - memoryUsage.rss())
-  const inMemory = Math.min(free / (canLeaveStates(instance) ? bytesPerState.spilled : bytesPerState.withGraph), statesMax)
+  const inMemory = Math.min(free / (planCheckpoints(instance) === 'spillable' ? bytesPerState.spilled : bytesPerState.withGraph), statesMax)
   const { bavail, bsize } = statfsSync(path)
   const round = (states: number): string => counted(Number(Math.floor(states).toPrecision(2)))
   const room = `${round(inMemory)} states in memory and ${round((bavail * bsize) / bytesPerState.onDisk)} on disk`

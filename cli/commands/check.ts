@@ -4,6 +4,7 @@ import { checkedProgram } from '../../checker/check.ts'
 import type { Strategy } from '../../checker/index.ts'
 import { checkOptionNames } from '../../checker/language/options.ts'
 import { findIneffectiveOptions } from '../../checker/option-warnings.ts'
+import { walkDefaults } from '../../checker/plan.ts'
 import { foundBy } from '../../checker/search/result.ts'
 import { pick } from '../../core/collections.ts'
 import { UserError } from '../../core/errors.ts'
@@ -281,7 +282,13 @@ function workersFor({ strategy = 'bfs', workers, memoryBytes }: CheckRequest, is
   return Math.min(workers ?? (isOnDisk ? 1 : freeCores()), usableCores())
 }
 
-function strategyText({ strategy = 'bfs', seed = 1, walks = 10_000, maxDepth = 100, bugDepth = 3 }: CheckRequest): string {
+function strategyText({ strategy = 'bfs', ...request }: CheckRequest): string {
+  const {
+    seed = walkDefaults.seed,
+    walks = walkDefaults.count,
+    maxDepth = walkDefaults.maxDepth,
+    bugDepth = walkDefaults.bugDepth,
+  } = request
   if (strategy === 'bfs' || strategy === 'dfs') return strategyNames[strategy]
   const depth = strategy === 'pct' ? `, bug depth ${bugDepth}` : ''
   return `${strategyNames[strategy]}: seed ${seed}, ${counted(walks)} walks of at most ${plural(maxDepth, 'step')}${depth}`

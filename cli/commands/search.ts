@@ -1,9 +1,9 @@
 /** Runs a check in slices, between which progress is drawn and an interrupt can be heard. */
-import { addOptionWarnings, checkedProgram, exploreWithoutOptionWarnings } from '../../checker/check.ts'
+import { checkedProgram, exploreWithDefaults } from '../../checker/check.ts'
 import type { CheckResult, Model } from '../../checker/index.ts'
 import { checkOptionNames } from '../../checker/language/options.ts'
+import { planSearch } from '../../checker/plan.ts'
 import { foundBy } from '../../checker/search/result.ts'
-import { canShareWalks } from '../../checker/strategies/walk-batches.ts'
 import { pick } from '../../core/collections.ts'
 import { plural } from '../../core/text/quantities.ts'
 import { minimizingResult } from '../../traces/document/minimize.ts'
@@ -38,11 +38,12 @@ export async function search(model: Model, given: SearchRequest, json: boolean, 
   const interruption = signal === undefined ? interruptible(io, progress) : { signal, end: () => {} }
   try {
     const options = pick(request, checkOptionNames)
-    const isShared = workers > 1 && strategy !== 'bfs' && canShareWalks(checkedProgram(model, options), options)
+    const caller = { userOptions: asked, hasWalkThreads: true }
+    const isShared = workers > 1 && strategy !== 'bfs' && planSearch(checkedProgram(model, options), options, caller).workers > 1
     const walked =
       isShared && (await (await import('../jobs/parallel-walks.ts')).walkTogether(model, request, progress, interruption.signal, io))
-    const run = exploreWithoutOptionWarnings(model, { ...options, ...(walked && { walked }), signal: interruption.signal })
-    const result = addOptionWarnings(await inSlices(run, progress.report), model, asked, true)
+    const run = exploreWithDefaults(model, { ...options, ...(walked && { walked }), signal: interruption.signal }, caller)
+    const result = await inSlices(run, progress.report)
     if (!minimize || foundBy(result).length === 0 || interruption.signal.aborted) return { result, minimal: null }
     let stopped = false
     const now = clock(io)

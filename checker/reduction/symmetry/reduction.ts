@@ -1,9 +1,8 @@
 /** What a search needs to explore one state for all that are alike by symmetry. */
 
-import { badModel, badOption } from '../../../core/errors.ts'
+import { badModel } from '../../../core/errors.ts'
 import type { Space } from '../../engine/space.ts'
-import { isLiveness } from '../../language/properties.ts'
-import type { Strategy } from '../../language/trace.ts'
+import type { Program } from '../../language/program.ts'
 import { FormTable } from '../../store/canonical-set.ts'
 import { KeptFormTable } from '../../store/disk-canonical-set.ts'
 import type { StateStore } from '../../store/disk-set.ts'
@@ -24,7 +23,9 @@ export class Reduction {
   /** What the compiled loop needs; `null` where there are too many permutations for it. */
   readonly orbits: KeptOrbits | null
 
-  private constructor(space: Space, exchanges: Exchanges, reserve: (bytes: number) => void) {
+  /** @param space must be empty */
+  constructor(space: Space, declaration: NonNullable<Program['symmetry']>, reserve: (bytes: number) => void) {
+    const exchanges = new Exchanges(declaration(), space.machine.values)
     this.#space = space
     this.#exchanges = exchanges
     this.#reserve = reserve
@@ -33,29 +34,6 @@ export class Reduction {
     const images = Images.of(exchanges, space.machine.values)
     this.orbits = images && { images, check: this.#check, table: (...args) => this.table(...args) }
     space.moveTo(this.table(space.table.layout))
-  }
-
-  /**
-   * Makes a space, which has no states yet, keep one state of each orbit.
-   * @throws UserError where that is impossible, or would decide nothing
-   */
-  static of(space: Space, strategy: Strategy, reserve: (bytes: number) => void): Reduction {
-    const { machine } = space
-    const { model, symmetry, properties, unchecked, alikeBy, tlc } = machine.program
-    const missing = tlc === null ? 'no `symmetry`; add it to the model' : 'no SYMMETRY; add it to the configuration'
-    if (symmetry === null) throw badOption(`model ${model.name} declares ${missing}, or check without symmetry`)
-    if (alikeBy !== null) throw badOption(`symmetry cannot be combined with ${alikeBy.name}; check without symmetry`)
-    if (strategy !== 'bfs') throw badOption(`symmetry needs the strategy bfs, not ${strategy}`)
-    const [part] = [...properties].find(([, { partOf }]) => partOf !== undefined && unchecked.includes(partOf)) ?? []
-    if (part !== undefined)
-      throw badOption(`symmetry cannot decide ${part} without the other parts of its formula; check them all, or check without symmetry`)
-    const whole = [...properties].find(([, property]) => isLiveness(property))
-    if (whole !== undefined) {
-      throw badOption(
-        `symmetry cannot decide ${whole[0]} of model ${model.name}: it is about whole executions, in which single processes are told apart; check the other properties alone, or check without symmetry`,
-      )
-    }
-    return new Reduction(space, new Exchanges(symmetry(), machine.values), reserve)
   }
 
   /** What is remembered of the states that explored ones become. */

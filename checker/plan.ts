@@ -1,0 +1,196 @@
+/**
+ * Resolves the options of a check into a `SearchPlan`. This file decides which options can be combined: an impossible combination is
+ * rejected, and an option that is accepted but cannot be honoured is listed as a downgrade.
+ */
+import { badOption, withoutRemedy } from '../core/errors.ts'
+import { counted } from '../core/text/quantities.ts'
+import type { Likeness } from './language/model.ts'
+import type { Program } from './language/program.ts'
+import { isLiveness } from './language/properties.ts'
+import type { Strategy } from './language/trace.ts'
+import type { CheckOptions } from './strategies/check-options.ts'
+import { blocks } from './strategies/walks.ts'
+
+export interface SearchPlan {
+  readonly strategy: Strategy
+  /** `null` for the exhaustive strategies, BFS and DFS. */
+  readonly walks: WalkSettings | null
+  readonly reduction: ReductionPlan
+  readonly storage: StoragePlan
+  /** An upper bound. At run time, BFS also limits its workers by cores, memory and the number of states. */
+  readonly workers: number
+  readonly downgrades: readonly Downgrade[]
+}
+
+export interface WalkSettings {
+  readonly seed: number
+  readonly count: number
+  readonly maxDepth: number
+  readonly bugDepth: number
+}
+
+/** Determines which states count as equal. */
+export type ReductionPlan =
+  | { readonly kind: 'none' }
+  | { readonly kind: 'view'; readonly view: Likeness }
+  | {
+      readonly kind: 'symmetry'
+      readonly declaration: NonNullable<Program['symmetry']>
+      /** True if the model requested it and the user did not. If the search then fails, it restarts without symmetry. */
+      readonly isOptional: boolean
+    }
+
+/** `checkpointed` saves checkpoints but holds all states in memory. `spillable` may also evict the states that it has saved. */
+export type StoragePlan = 'memory' | 'checkpointed' | 'spillable'
+
+/** An option, or a declaration of the model, that the search does not honour in full. */
+export interface Downgrade {
+  readonly option: 'seed' | 'walks' | 'bugDepth' | 'maxViolations' | 'workers' | 'view' | 'symmetry' | 'disk'
+  /** A user-facing clause without a final period. */
+  readonly reason: string
+}
+
+/** Inputs to planning that are not options of the check. */
+export interface PlanContext {
+  /** Whether the caller can spread random walks over threads. Only the command line can, since each thread loads the model's file. */
+  readonly hasWalkThreads?: boolean
+  /** Why an earlier attempt with optional symmetry failed, if one did. */
+  readonly symmetryFailure?: string | null
+}
+
+export const walkDefaults: WalkSettings = { seed: 1, count: 10_000, maxDepth: 100, bugDepth: 3 }
+
+/**
+ * Plans the search of a program. Pure: it runs no model code and does not inspect the machine.
+ * @throws UserError `bad-option` if an option is invalid or the options cannot be combined
+ */
+export function planSearch(program: Program, options: CheckOptions, context: PlanContext = {}): SearchPlan {
+  const { journal, witness, maxViolations = 1 } = options
+  const strategy = options.strategy ?? 'bfs'
+  const bestStorage = journal === undefined ? 'memory' : planCheckpoints(program, strategy)
+  const storage = journal !== undefined && journal.store === undefined ? 'checkpointed' : bestStorage
+  const walks = planWalks(strategy, options)
+  const { reduction, symmetryDropped } = planReduction(program, strategy, options, context)
+  const workers = requireWhole('workers', options.workers ?? 1, 1)
+  const singleThreaded = explainSingleThread(program, strategy, reduction, options, context)
+
+  const onlyWalks = walks === null && `it applies only to the strategies random and pct, not to ${strategy}`
+  const reasons: Record<Downgrade['option'], string | false> = {
+    seed: options.seed !== undefined && onlyWalks,
+    walks: options.walks !== undefined && onlyWalks,
+    bugDepth: options.bugDepth !== undefined && strategy !== 'pct' && `it applies only to the strategy pct, not to ${strategy}`,
+    maxViolations: maxViolations > 1 && witness !== undefined && 'a search for a witness stops at the first one',
+    workers: workers > 1 && singleThreaded,
+    view: program.alikeBy !== null && strategy !== 'bfs' && `it applies only to the strategy bfs, so ${strategy} distinguishes all states`,
+    symmetry: symmetryDropped,
+    disk: bestStorage === 'checkpointed' && 'liveness needs all states in memory',
+  }
+  const downgrades = Object.entries(reasons).flatMap(([option, reason]) => (reason === false ? [] : [{ option, reason } as Downgrade]))
+  return { strategy, walks, reduction, storage, workers: singleThreaded === false ? workers : 1, downgrades }
+}
+
+/** Returns why the plan downgrades an option, or `null` if it does not. */
+export function downgradeReason({ downgrades }: SearchPlan, option: Downgrade['option']): string | null {
+  return downgrades.find((downgrade) => downgrade.option === option)?.reason ?? null
+}
+
+/**
+ * Plans the storage of a search whose checkpoints can be read back. The command line calls this before it creates a checkpoint directory.
+ * @throws UserError `bad-option` if the search does not support checkpoints
+ */
+export function planCheckpoints(program: Program, strategy: Strategy = 'bfs'): Exclude<StoragePlan, 'memory'> {
+  const view = program.alikeBy
+  if (strategy !== 'bfs') throw badOption('--disk and --resume require --strategy bfs')
+  if (view !== null) throw badOption(`--disk and --resume do not support ${view.name}; remove it, or check without --disk`)
+  // The liveness graph takes more memory than the states do, so spilling them would gain little.
+  return hasLiveness(program) ? 'checkpointed' : 'spillable'
+}
+
+function planWalks(strategy: Strategy, options: CheckOptions): WalkSettings | null {
+  switch (strategy) {
+    case 'bfs':
+    case 'dfs':
+      return null
+    case 'random':
+    case 'pct':
+      return {
+        seed: requireWhole('seed', options.seed ?? walkDefaults.seed, Number.MIN_SAFE_INTEGER),
+        count: requireWhole('walks', options.walks ?? walkDefaults.count, 1),
+        maxDepth: requireWhole('maxDepth', options.maxDepth ?? walkDefaults.maxDepth, 1),
+        bugDepth: requireWhole('bugDepth', options.bugDepth ?? walkDefaults.bugDepth, 1),
+      }
+    default:
+      throw badOption(`strategy must be bfs, dfs, random or pct, not ${String(strategy satisfies never)}`)
+  }
+}
+
+function planReduction(
+  program: Program,
+  strategy: Strategy,
+  options: CheckOptions,
+  { symmetryFailure = null }: PlanContext,
+): { readonly reduction: ReductionPlan; readonly symmetryDropped: string | false } {
+  const view = program.alikeBy
+  const fallback: ReductionPlan = view !== null && strategy === 'bfs' ? { kind: 'view', view } : { kind: 'none' }
+  const withoutSymmetry = (symmetryDropped: string | false) => ({ reduction: fallback, symmetryDropped })
+
+  const isOptional = options.symmetry === undefined && program.model.spec.isReduced === true
+  if (options.symmetry !== true && !isOptional) return withoutSymmetry(false)
+  if (isOptional && symmetryFailure !== null) return withoutSymmetry(symmetryFailure)
+  // A search with checkpoints cannot start over if the model turns out not to be symmetric.
+  if (isOptional && options.journal !== undefined) return withoutSymmetry('with --disk, it is used only if --symmetry is given')
+
+  const reject = (message: string) => {
+    if (isOptional) return withoutSymmetry(withoutRemedy(badOption(message)))
+    throw badOption(message)
+  }
+  if (program.symmetry === null) {
+    const missing = program.tlc === null ? 'no `symmetry`; add it to the model' : 'no SYMMETRY; add it to the configuration'
+    return reject(`model ${program.model.name} declares ${missing}, or check without symmetry`)
+  }
+  const conflict = findSymmetryConflict(program, strategy)
+  if (conflict !== null) return reject(conflict)
+  return { reduction: { kind: 'symmetry', declaration: program.symmetry, isOptional }, symmetryDropped: false }
+}
+
+/** Returns an error message if symmetry reduction would be unsound or is not implemented for this search. */
+function findSymmetryConflict({ model, properties, unchecked, alikeBy }: Program, strategy: Strategy): string | null {
+  if (alikeBy !== null) return `symmetry cannot be combined with ${alikeBy.name}; check without symmetry`
+  if (strategy !== 'bfs') return `symmetry needs the strategy bfs, not ${strategy}`
+  const [part] = [...properties].find(([, { partOf }]) => partOf !== undefined && unchecked.includes(partOf)) ?? []
+  if (part !== undefined)
+    return `symmetry cannot decide ${part} without the other parts of its formula; check them all, or check without symmetry`
+  const [liveness] = [...properties].find(([, property]) => isLiveness(property)) ?? []
+  if (liveness !== undefined)
+    return `symmetry cannot decide ${liveness} of model ${model.name}: it is about whole executions, in which single processes are told apart; check the other properties alone, or check without symmetry`
+  return null
+}
+
+/** Returns why the search is limited to one thread, or `false` if it is not. */
+function explainSingleThread(
+  program: Program,
+  strategy: Strategy,
+  reduction: ReductionPlan,
+  { walks = 0, maxStates, maxViolations = 1 }: CheckOptions,
+  { hasWalkThreads = false }: PlanContext,
+): string | false {
+  if (strategy === 'dfs') return 'a depth-first search uses one thread'
+  if (strategy === 'bfs') {
+    if (reduction.kind === 'symmetry') return 'a search with symmetry reduction uses one thread'
+    return reduction.kind === 'view' && `a search with ${reduction.view.name} uses one thread`
+  }
+  if (!hasWalkThreads) return 'only the command line spreads random walks over threads'
+  // Batches of walks can run in parallel only if none depends on the results of the others.
+  const areIndependent = maxStates === undefined && maxViolations === 1 && !hasLiveness(program)
+  if (walks > blocks.walks && areIndependent) return false
+  return `walks are spread over threads only if there are more than ${counted(blocks.walks)}, and no liveness properties, --max-states or --max-violations`
+}
+
+function hasLiveness({ properties }: Program): boolean {
+  return [...properties.values()].some(isLiveness)
+}
+
+function requireWhole(name: string, value: number, min: number): number {
+  if (Number.isSafeInteger(value) && value >= min) return value
+  throw badOption(`${name} must be a whole number${min > Number.MIN_SAFE_INTEGER ? ` of at least ${min}` : ''}, not ${value}`)
+}
