@@ -4,7 +4,8 @@
  */
 import { extended } from '../../core/growing-array.ts'
 import { StateLayout } from '../store/layout.ts'
-import { type States, StateTable } from '../store/tree-compressed-set.ts'
+import { StateTable } from '../store/tree-compressed-set.ts'
+import type { VisitedSet } from '../store/visited-set.ts'
 import { Boundary } from './boundary.ts'
 import { entryHead } from './lists.ts'
 import type { Machine } from './machine.ts'
@@ -15,7 +16,7 @@ export const outside = -1
 
 export class Space {
   readonly machine: Machine
-  table: States
+  table: VisitedSet
   /** Value ids of the current state, per slot. */
   readonly values: Int32Array
   /** Successors of the current state, in the model's order: state numbers and what leads there. */
@@ -73,7 +74,7 @@ export class Space {
   }
 
   /** Keeps the states in another table from now on, which has them under the same numbers. */
-  moveTo(table: States): void {
+  moveTo(table: VisitedSet): void {
     const { layout } = table
     this.table = table
     this.#words = new Int32Array(layout.words)

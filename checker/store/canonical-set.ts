@@ -3,7 +3,8 @@
  * the model lead to, and so are the paths between them.
  */
 import type { StateLayout } from './layout.ts'
-import { type StateList, type States, StateTable } from './tree-compressed-set.ts'
+import { StateTable } from './tree-compressed-set.ts'
+import type { IndexedVisitedSet, StateList } from './visited-set.ts'
 
 /** What states that are alike have in common. */
 export interface Forms {
@@ -14,14 +15,17 @@ export interface Forms {
   formOf(state: Int32Array): Int32Array
 }
 
-export class FormTable implements States {
+export class FormTable implements IndexedVisitedSet {
   /** For how many states the explored ones stand. */
   represented = 0
   readonly memoBytes = 0
+  readonly isIndexed = true
+  readonly isExternal: boolean = false
+  readonly isCompiled = false
   readonly #forms: Forms
   readonly #states: StateList
   /** The forms of the states, under the same numbers. */
-  readonly #known: StateList & Pick<States, 'find'>
+  readonly #known: StateList & Pick<IndexedVisitedSet, 'find'>
   readonly #values: Int32Array
   #form: Int32Array
   /** The words of the state whose form is packed. */
@@ -29,7 +33,7 @@ export class FormTable implements States {
   /** For how many states that form stands. The table of forms may make others before it is needed. */
   #alike = 0
 
-  protected constructor(forms: Forms, states: StateList, known: StateList & Pick<States, 'find'>) {
+  protected constructor(forms: Forms, states: StateList, known: StateList & Pick<IndexedVisitedSet, 'find'>) {
     this.#forms = forms
     this.#states = states
     this.#known = known

@@ -4,9 +4,10 @@ import { KeptTable, type StateStore } from './disk-set.ts'
 import type { KeptIndex } from './fingerprint-index.ts'
 import type { StateLayout } from './layout.ts'
 import { KeptPages } from './page-cache.ts'
-import { copyStates, type StateList, type States } from './tree-compressed-set.ts'
+import { copyStates, type StateList, type VisitedSet } from './visited-set.ts'
 
 export class KeptFormTable extends FormTable {
+  override readonly isExternal = true
   readonly #states: KeptList
   readonly #known: KeptTable
 
@@ -35,8 +36,8 @@ export class KeptFormTable extends FormTable {
 }
 
 /** Whether states are kept elsewhere, and known without the compiled loop. */
-export function isKept(table: States): table is KeptTable | KeptFormTable {
-  return table instanceof KeptTable || table instanceof KeptFormTable
+export function isKept(table: VisitedSet): table is KeptTable | KeptFormTable {
+  return table.isExternal && !table.isCompiled
 }
 
 class KeptList implements StateList {

@@ -1,7 +1,7 @@
 /** The states of a search that are kept elsewhere, such as on a disk, where the compiled loop takes no part. */
 import { KeptIndex } from './fingerprint-index.ts'
 import type { StateLayout } from './layout.ts'
-import { copyStates, type States } from './tree-compressed-set.ts'
+import { copyStates, type IndexedVisitedSet } from './visited-set.ts'
 
 /** Where the states are. */
 export interface StateStore {
@@ -13,9 +13,12 @@ export interface StateStore {
   read(from: number, layout: StateLayout, to: Int32Array): number
 }
 
-export class KeptTable implements States {
+export class KeptTable implements IndexedVisitedSet {
   layout: StateLayout
   readonly memoBytes = 0
+  readonly isIndexed = true
+  readonly isExternal = true
+  readonly isCompiled = false
   index: KeptIndex
   readonly #store: StateStore
   readonly #reserve: (bytes: number) => void

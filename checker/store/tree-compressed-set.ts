@@ -8,43 +8,17 @@
  */
 import { PairTable } from '../../core/pair-table.ts'
 import type { StateLayout } from './layout.ts'
+import type { IndexedVisitedSet } from './visited-set.ts'
 
 /** Pairs that a new table has room for. */
 const smallest = 64
 
-/** Distinct states by number. */
-export interface States {
-  readonly layout: StateLayout
-  readonly size: number
-  readonly bytes: number
-  /** Of what is remembered of the model beside the states. */
-  readonly memoBytes: number
-  /** How many states the known ones stand for, if each stands for all that are alike. */
-  readonly represented?: number
-  /** Whether the layout has room for all values so far. Only of tables that pack other values than those of a state to look it up. */
-  hasRoom?(): boolean
-  /** The number of the state with these words; it is new iff `size` has grown. */
-  put(words: Int32Array): number
-  /** The number of the state with these words, or -1 if it is not known. */
-  find(words: Int32Array): number
-  /** Writes the words of a state. */
-  get(id: number, words: Int32Array): void
-  /** Writes the words of as many states as `to` has room for, where this can be done at once. */
-  copy?(from: number, to: Int32Array): void
-  /** To be called before the number of a known state is needed, where `put` and `find` do not tell it otherwise. */
-  seek?(id: number): void
-  /** Gives families more bits where they need them. Returns the same states under the same numbers, in another table or in this one. */
-  widen(): States
-}
-
-/** States that are only added, and read by their numbers. */
-export interface StateList extends Pick<States, 'layout' | 'size' | 'bytes' | 'put' | 'get'> {
-  widen(): this
-}
-
-export class StateTable implements States {
+export class StateTable implements IndexedVisitedSet {
   layout: StateLayout
   readonly memoBytes = 0
+  readonly isIndexed = true
+  readonly isExternal = false
+  readonly isCompiled = false
   readonly #reserve: (bytes: number) => void
   #tables: PairTable[]
   #fold: Int32Array
@@ -139,18 +113,5 @@ function unfold(tables: readonly PairTable[], leaves: number, fold: Int32Array, 
     const at = fold[node] as number
     fold[2 * node] = pairs[2 * at] as number
     fold[2 * node + 1] = pairs[2 * at + 1] as number
-  }
-}
-
-/** Adds states to another table, from this number on. */
-export function copyStates(from: Pick<States, 'layout' | 'size' | 'get'>, to: Pick<States, 'layout' | 'put'>, first: number = 0): void {
-  const before = new Int32Array(from.layout.words)
-  const after = new Int32Array(to.layout.words)
-  const values = new Int32Array(from.layout.wordOf.length)
-  for (let id = first; id < from.size; id++) {
-    from.get(id, before)
-    from.layout.unpack(before, values)
-    to.layout.pack(values, after)
-    to.put(after)
   }
 }

@@ -5,10 +5,12 @@
 import { isOutOfMemory } from '../../core/budget.ts'
 import type { Limit } from '../search/result.ts'
 import { judgeSteps, judgeTerminal, PerState, ProgressTimer, progressOf, type Search, type SearchRun } from '../search/search.ts'
+import { assertIndexed } from '../store/visited-set.ts'
 
 export function* dfs(search: Search): SearchRun {
   const { space, judge, findings, limits } = search
   const { table } = space
+  assertIndexed(table)
   const parents = new PerState()
   const depths = new PerState()
   const stack = new PerState()

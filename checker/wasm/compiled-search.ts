@@ -13,7 +13,7 @@ import type { KeptOrbits } from '../reduction/symmetry/reduction.ts'
 import { isKept } from '../store/disk-canonical-set.ts'
 import type { ByteQueue, StateStore } from '../store/disk-set.ts'
 import { StateLayout } from '../store/layout.ts'
-import type { States } from '../store/tree-compressed-set.ts'
+import type { VisitedSet } from '../store/visited-set.ts'
 import { Pace } from './backoff.ts'
 import { CompiledStates, LoopStates } from './compiled-states.ts'
 import { type KeptOptions, KeptStates } from './external-set.ts'
@@ -47,7 +47,7 @@ export class CompiledSearch {
   /** How many threads have taken part. */
   workers = 1
   readonly #check: CompiledCheck
-  #states: States
+  #states: VisitedSet
   #knowledge: Knowledge | null = null
   #helpers: Helpers | null = null
   #sleep: SleepSets | null = null
@@ -85,7 +85,7 @@ export class CompiledSearch {
       helpers: (states: CompiledStates) => (search.#helpers?.isFor(states) ? search.#helpers : null),
       places: check.workers > 1 ? placesEach(check.workers) * check.workers : 0,
     }
-    const indexed = (): States | null => CompiledStates.of(space.table, roomy.words > layout.words ? layout : roomy, options)
+    const indexed = (): VisitedSet | null => CompiledStates.of(space.table, roomy.words > layout.words ? layout : roomy, options)
     const states = search.#leave(options) ?? (check.store === undefined ? indexed() : null)
     if (states === null) return null
     space.moveTo(states)

@@ -1,7 +1,8 @@
 /** The states of a search in the memory of its compiled loop: packed words by number, and an index of numbers by hash. */
 import { clamp } from '../../core/collections.ts'
 import type { StateLayout } from '../store/layout.ts'
-import { copyStates, type States, StateTable } from '../store/tree-compressed-set.ts'
+import { StateTable } from '../store/tree-compressed-set.ts'
+import { copyStates, type IndexedVisitedSet, type VisitedSet } from '../store/visited-set.ts'
 import { type CompiledMemory, candidatesMax, capacity, type IndexedPlaces, loadMax, memoryFor, type Places } from './memory.ts'
 import { type EngineQuestions, type Exports, type IndexWork, instantiate, moduleFor, webAssembly } from './module.ts'
 
@@ -29,10 +30,11 @@ export interface CompiledOptions {
 }
 
 /** The states of a search that the compiled loop takes part in. */
-export abstract class LoopStates<P extends Places = Places, E extends Exports = Exports> implements States {
+export abstract class LoopStates<P extends Places = Places, E extends Exports = Exports> implements VisitedSet {
   layout: StateLayout
   readonly memory: CompiledMemory<P>
   readonly module: E
+  readonly isCompiled = true
   /** The most that sleep sets have taken so far. */
   sleepBytes = 0
 
@@ -42,6 +44,8 @@ export abstract class LoopStates<P extends Places = Places, E extends Exports = 
     this.module = module
   }
 
+  abstract readonly isIndexed: boolean
+  abstract readonly isExternal: boolean
   abstract readonly bytes: number
   /** What sleep sets may take by now. */
   abstract readonly sleepBytesMax: number
@@ -49,13 +53,13 @@ export abstract class LoopStates<P extends Places = Places, E extends Exports = 
   abstract readonly anyState: number
   abstract get(id: number, words: Int32Array): void
   abstract copy(from: number, to: Int32Array): void
-  abstract widen(): States
+  abstract widen(): VisitedSet
   /** Makes room for more states. Returns whether there is any. */
   abstract makeRoom(count: number): boolean
   /** Moves to a larger memory. Returns whether there is one. */
   abstract grow(): boolean
   /** The same states without the loop. */
-  abstract plain(): States
+  abstract plain(): VisitedSet
 
   get size(): number {
     return this.module.size.value >>> 0
@@ -88,7 +92,13 @@ export abstract class LoopStates<P extends Places = Places, E extends Exports = 
   }
 }
 
-export class CompiledStates extends LoopStates<IndexedPlaces> {
+export function isCompiledSet(set: VisitedSet): set is LoopStates {
+  return set.isCompiled
+}
+
+export class CompiledStates extends LoopStates<IndexedPlaces> implements IndexedVisitedSet {
+  readonly isIndexed = true
+  readonly isExternal = false
   readonly #options: CompiledOptions
   /** For how many states there is room until the index has to grow. */
   room = 0
@@ -106,7 +116,7 @@ export class CompiledStates extends LoopStates<IndexedPlaces> {
   }
 
   /** The same states under the same numbers; `null` where they cannot be kept like this. */
-  static of(states: States, layout: StateLayout, options: CompiledOptions): CompiledStates | null {
+  static of(states: VisitedSet, layout: StateLayout, options: CompiledOptions): CompiledStates | null {
     const { words } = layout
     const module = moduleFor(words, options.places > 0 ? 'shared' : 'alone')
     if (webAssembly === undefined || module === null) return null
@@ -165,7 +175,7 @@ export class CompiledStates extends LoopStates<IndexedPlaces> {
     to.set(this.memory.words.subarray(at, at + to.length))
   }
 
-  widen(): States {
+  widen(): VisitedSet {
     const layout = this.layout.wider()
     if (layout.words !== this.layout.words) return CompiledStates.of(this, layout, this.#options) ?? this.plain(layout)
     this.#options.forget()

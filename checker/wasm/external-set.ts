@@ -7,7 +7,8 @@ import type { KeptOrbits } from '../reduction/symmetry/reduction.ts'
 import { KeptTable, type StateStore } from '../store/disk-set.ts'
 import { KeptIndex } from '../store/fingerprint-index.ts'
 import type { StateLayout } from '../store/layout.ts'
-import { copyStates, type States, StateTable } from '../store/tree-compressed-set.ts'
+import { StateTable } from '../store/tree-compressed-set.ts'
+import { copyStates, type VisitedSet } from '../store/visited-set.ts'
 import { Buckets } from './compact-hash-set.ts'
 import { LoopStates } from './compiled-states.ts'
 import { ImageTables } from './image-tables.ts'
@@ -35,6 +36,8 @@ interface Reach {
 const nothing: Reach = { from: 0, to: 0, address: 0 }
 
 export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
+  readonly isIndexed = false
+  readonly isExternal = true
   readonly sleepBytesMax: number = Number.POSITIVE_INFINITY
   readonly #options: KeptOptions
   readonly #keys: KeptKeys
@@ -134,14 +137,14 @@ export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
     to.set(this.memory.words.subarray(at, at + to.length))
   }
 
-  widen(): States {
+  widen(): VisitedSet {
     const wider = KeptStates.of(this.layout, this.#options, this.#keys.set)
     if (wider === null) return this.plain(this.layout.wider())
     copyStates(this, wider, wider.size)
     return wider
   }
 
-  plain(layout: StateLayout = this.layout): States {
+  plain(layout: StateLayout = this.layout): VisitedSet {
     const { orbits, isOnDisk, store, reserve } = this.#options
     const index = this.#keys.set instanceof KeptIndex ? this.#keys.set : null
     const table =

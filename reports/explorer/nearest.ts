@@ -4,6 +4,7 @@ import { Space } from '../../checker/engine/space.ts'
 import type { Json, Limit, Program, State, TraceStep } from '../../checker/index.ts'
 import type { SearchLimits } from '../../checker/search/search.ts'
 import { PerState, ProgressTimer } from '../../checker/search/search.ts'
+import { assertIndexed } from '../../checker/store/visited-set.ts'
 import { isOutOfMemory } from '../../core/budget.ts'
 import { invariant } from '../../core/invariant.ts'
 
@@ -33,6 +34,7 @@ export function* nearest(program: Program, { from, accepts, limits }: NearestOpt
   const parents = new PerState()
   const pacer = new ProgressTimer()
   const { table } = space
+  assertIndexed(table)
   let judged = 0
   try {
     const start = space.add(Int32Array.from(from, (value, slot) => machine.values.intern(slot, value)))

@@ -8,7 +8,7 @@ import { KeptFormTable } from '../../store/disk-canonical-set.ts'
 import type { StateStore } from '../../store/disk-set.ts'
 import type { KeptIndex } from '../../store/fingerprint-index.ts'
 import type { StateLayout } from '../../store/layout.ts'
-import type { States } from '../../store/tree-compressed-set.ts'
+import type { VisitedSet } from '../../store/visited-set.ts'
 import { Images } from './images.ts'
 import { Orbits } from './orbits.ts'
 import { SymmetryCheck } from './symmetry-check.ts'
@@ -95,5 +95,5 @@ export interface KeptOrbits {
   /** `null` where the model is known to be symmetric. */
   readonly check: SymmetryCheck | null
   /** A table that does the same without the loop, see `Reduction`. */
-  table(layout: StateLayout, store: StateStore | null, before: KeptIndex | null): States
+  table(layout: StateLayout, store: StateStore | null, before: KeptIndex | null): VisitedSet
 }

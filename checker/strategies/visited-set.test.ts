@@ -1,0 +1,171 @@
+/** Conformance tests for the `VisitedSet` contract. They are in this layer because it may import every implementation. */
+import { describe, expect, it } from 'vitest'
+import { type Forms, FormTable } from '../store/canonical-set.ts'
+import { isKept, KeptFormTable } from '../store/disk-canonical-set.ts'
+import { KeptTable, type StateStore } from '../store/disk-set.ts'
+import { StateLayout } from '../store/layout.ts'
+import { StateTable } from '../store/tree-compressed-set.ts'
+import type { VisitedSet } from '../store/visited-set.ts'
+import { setForTest } from '../testing/settings.ts'
+import { CompiledStates, isCompiledSet } from '../wasm/compiled-states.ts'
+import { KeptStates } from '../wasm/external-set.ts'
+import type { EngineQuestions } from '../wasm/module.ts'
+import { tuning } from '../wasm/tuning.ts'
+
+const slots = 5
+const reserve = (): void => {}
+const unexpected = (): never => {
+  throw new Error('a visited set must not call the engine')
+}
+const questions: EngineQuestions = {
+  askSuccessors: unexpected,
+  askArguments: unexpected,
+  askOperation: unexpected,
+  askInside: unexpected,
+  askMayEnd: unexpected,
+  askCommute: unexpected,
+  askVerdict: unexpected,
+}
+
+type CreateSet = (layout: StateLayout, store: StateStore) => VisitedSet | null
+
+/** Drives a set with unpacked states, and acts as its external store. All slots belong to one family of `valueCount` values. */
+class Harness implements StateStore {
+  valueCount = 8
+  set: VisitedSet
+  readonly #stored: Int32Array[] = []
+
+  constructor(create: CreateSet) {
+    const set = create(new StateLayout({ familyOf: new Array<number>(slots).fill(0), sizes: () => [this.valueCount] }), this)
+    if (set === null) throw new Error('the implementation is not available')
+    this.set = set
+  }
+
+  get size(): number {
+    return this.#stored.length
+  }
+
+  flush(): void {
+    while (this.size < this.set.size) this.#stored.push(Int32Array.from(this.get(this.size)))
+  }
+
+  read(from: number, layout: StateLayout, to: Int32Array): number {
+    const states = this.#stored.slice(from, from + to.length / layout.words)
+    for (const [i, state] of states.entries()) layout.pack(state, to.subarray(i * layout.words, (i + 1) * layout.words))
+    return states.length
+  }
+
+  /** Does what the search does between batches, which lets an external set evict its recent states. */
+  endBatch(): void {
+    if (isKept(this.set)) this.set.flush()
+    else if (isCompiledSet(this.set)) this.set.makeRoom(1)
+  }
+
+  put(state: readonly number[]): number {
+    return this.set.put(this.pack(state))
+  }
+
+  find(state: readonly number[]): number {
+    return this.set.find(this.pack(state))
+  }
+
+  get(id: number): number[] {
+    const [words, values] = [new Int32Array(this.set.layout.words), new Int32Array(slots)]
+    this.set.get(id, words)
+    this.set.layout.unpack(words, values)
+    return [...values]
+  }
+
+  pack(state: readonly number[]): Int32Array {
+    const words = new Int32Array(this.set.layout.words)
+    this.set.layout.pack(state, words)
+    return words
+  }
+}
+
+const identity = (layout: StateLayout): Forms => ({ layout: layout.wider(), size: 1, formOf: (state) => state })
+const external =
+  (isOnDisk: boolean, bucketBytesMax = tuning.bucketBytesMax): CreateSet =>
+  (layout, store) => {
+    setForTest(tuning, { windowStates: 128, bucketBytesMax })
+    return KeptStates.of(layout, { store, isOnDisk, orbits: null, questions, reserve }, null)
+  }
+
+const implementations: Record<string, CreateSet> = {
+  'tree-compressed': (layout) => new StateTable(layout, reserve),
+  disk: (layout, store) => new KeptTable(layout, store, reserve, null),
+  canonical: (layout) => FormTable.inMemory(identity(layout), layout, reserve),
+  'canonical on disk': (layout, store) => new KeptFormTable(identity(layout), layout, store, reserve, null),
+  WebAssembly: (layout) =>
+    CompiledStates.of(new StateTable(layout, reserve), layout, { questions, reserve, forget: () => {}, helpers: () => null, places: 0 }),
+  'WebAssembly, external, with a compact hash set': external(false),
+  'WebAssembly, external, with a fingerprint index': external(true, 0),
+}
+
+/** Distinct for n below 8 ** 5, since multiplying by an odd number permutes that range. */
+const stateNumber = (n: number): number[] => Array.from({ length: slots }, (_, slot) => ((n * 12_345) >> (3 * slot)) & 7)
+const states = Array.from({ length: 1030 }, (_, n) => stateNumber(n))
+const ids = [...states.keys()]
+
+describe.each(Object.entries(implementations))('visited set: %s', (_, create) => {
+  function filled(): Harness {
+    const harness = new Harness(create)
+    for (const [id, state] of states.entries()) {
+      if (id % 100 === 0) harness.endBatch()
+      expect([harness.put(state), harness.set.size]).toEqual([id, id + 1])
+    }
+    return harness
+  }
+
+  it('numbers new states consecutively and returns them by ID', () => {
+    const harness = filled()
+    expect(ids.map((id) => harness.get(id))).toEqual(states)
+  })
+
+  it('recognizes visited states without growing', () => {
+    const harness = filled()
+    const results = states.flatMap((state) => [harness.find(state), harness.put(state)])
+    expect(results.filter((result) => result < 0 || result >= states.length)).toEqual([])
+    expect(harness.set.size).toBe(states.length)
+  })
+
+  it('does not find or add absent states on lookup', () => {
+    const harness = filled()
+    expect(new Set(ids.map((id) => harness.find(stateNumber(states.length + id))))).toEqual(new Set([-1]))
+    expect(harness.set.size).toBe(states.length)
+  })
+
+  it('returns the ID of a visited state if it is indexed, and otherwise after seek', () => {
+    const harness = filled()
+    for (const [id, state] of states.entries()) {
+      if (!harness.set.isIndexed) harness.set.seek?.(id)
+      expect([harness.find(state), harness.put(state)]).toEqual([id, id])
+    }
+  })
+
+  it('evicts states to the store if and only if it is external', () => {
+    const harness = filled()
+    expect(harness.size > 0).toBe(harness.set.isExternal)
+  })
+
+  it('copies the latest states in bulk, if it offers that', () => {
+    const harness = filled()
+    const expected = states.slice(-10).flatMap((state) => [...harness.pack(state)])
+    const copied = new Int32Array(expected.length)
+    harness.set.copy?.(states.length - 10, copied)
+    expect(harness.set.copy === undefined || copied.join() === expected.join()).toBe(true)
+  })
+
+  it.each([
+    ['as many', 2 ** 6],
+    ['more', 2 ** 15],
+  ])('keeps all states and IDs when it is widened to %s words', (_words, valueCount) => {
+    const harness = filled()
+    harness.valueCount = valueCount
+    harness.set = harness.set.widen()
+    const wide = new Array<number>(slots).fill(valueCount - 1)
+    expect(states.filter((state) => harness.find(state) < 0)).toEqual([])
+    expect(harness.put(wide)).toBe(states.length)
+    expect([...ids, states.length].map((id) => harness.get(id))).toEqual([...states, wide])
+  })
+})
