@@ -9,7 +9,7 @@ import { JournalRecorder } from './checkpointer.ts'
 import { GrowthWatch } from './growth.ts'
 import { RandomPaths } from './knuth-estimator.ts'
 import { statesExpected } from './size-estimate.ts'
-import { StateKeeper } from './storage-policy.ts'
+import { StoragePolicy } from './storage-policy.ts'
 
 export function* bfs(search: Search): SearchRun {
   const { space, judge, findings, limits, journal } = search
@@ -25,7 +25,7 @@ export function* bfs(search: Search): SearchRun {
   const earlier = saved?.levels.reduce((sum, states) => sum + states, 0) ?? 0
   // The last level that was saved is the next one to be expanded.
   const levels: number[] = saved?.levels.slice(0, -1) ?? []
-  const keeper = new StateKeeper(search, parents, recorder?.states ?? null, (found, state) =>
+  const storage = new StoragePolicy(search, parents, recorder?.states ?? null, (found, state) =>
     findings.states(found, levels.length + 1, { state }),
   )
 
@@ -51,16 +51,16 @@ export function* bfs(search: Search): SearchRun {
   }
 
   const save = (): void => {
-    keeper.loop?.addCounts()
+    storage.compiled?.addCounts()
     const frontier = space.table.size - levelEnd
     recorder?.save({
       levels: [...levels, frontier],
-      generated: generated + keeper.counts.generated,
-      terminal: terminal + keeper.counts.terminal,
+      generated: generated + storage.compiledCounts.generated,
+      terminal: terminal + storage.compiledCounts.terminal,
     })
   }
 
-  if (journal?.saved) recorder?.restore(journal.saved, () => keeper.resume(recorder.states.size))
+  if (journal?.saved) recorder?.restore(journal.saved, () => storage.resume(recorder.states.size))
   let levelEnd = levels.reduce((sum, states) => sum + states, 0)
   try {
     for (const state of saved === null ? search.initial : []) {
@@ -89,7 +89,7 @@ export function* bfs(search: Search): SearchRun {
         const expected = statesExpected({ levels, share, next: size - levelEnd, found: size, sampled: paths.total(levels) })
         const growing = growth.at(limits.seconds())
         yield {
-          ...progressOf(search, { generated: generated + keeper.counts.generated, frontier: size - head, depth }),
+          ...progressOf(search, { generated: generated + storage.compiledCounts.generated, frontier: size - head, depth }),
           earlier,
           expected,
           growing,
@@ -97,11 +97,11 @@ export function* bfs(search: Search): SearchRun {
         limit = limits.exceeded() ?? limit
       }
       if (limit !== null) break
-      keeper.adapt()
-      done = keeper.loop?.run(head, levelEnd, Math.min(findings.enoughAt, limits.maxStates + 1)) ?? 0
+      storage.adapt()
+      done = storage.compiled?.run(head, levelEnd, Math.min(findings.enoughAt, limits.maxStates + 1)) ?? 0
       if (done > 0) continue
       expand(head, depth)
-      keeper.loop?.skip(head, space.table.size - size)
+      storage.compiled?.skip(head, space.table.size - size)
       done = 1
     }
     if (limit === null && !findings.enough) save()
@@ -109,22 +109,22 @@ export function* bfs(search: Search): SearchRun {
     if (!isOutOfMemory(error)) throw error
     limit = 'memory'
   } finally {
-    keeper.endLoop()
+    storage.stopCompiled()
   }
   const { size } = space.table
   if (size > levelEnd) levels.push(size - levelEnd)
   return {
     limit,
-    generated: generated + keeper.counts.generated,
+    generated: generated + storage.compiledCounts.generated,
     depth: levels.length,
     levels,
-    terminal: terminal + keeper.counts.terminal,
+    terminal: terminal + storage.compiledCounts.terminal,
     walks: null,
-    workers: keeper.counts.workers,
+    workers: storage.compiledCounts.workers,
     earlier,
     guarantee: null,
     parents,
-    parentBytes: parents.bytes + keeper.bytes,
+    parentBytes: parents.bytes + storage.bytes,
     lassos: [],
   }
 }

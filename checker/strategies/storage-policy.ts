@@ -1,130 +1,175 @@
 /**
- * Where a breadth-first search keeps its states. They begin in a table in JavaScript, and are handed to the compiled loop once that pays. With a journal
- * that can be read back, they leave the memory: at once for one thread, and for several when they have grown too many to share.
+ * Chooses the visited set of a search, and migrates it as the search grows. Every migration preserves state IDs.
+ *
+ * A search starts with an in-memory JavaScript set. Under BFS, the states move into WebAssembly memory once the search is large enough to repay
+ * the start-up cost. If the plan allows spilling, older states stay in the journal: from the start with one worker, and with several
+ * workers once they outgrow the shared memory. The only other replacement of a set is `VisitedSet.widen`, which keeps its location.
  */
 
+import type { Space } from '../engine/space.ts'
+import type { Likeness } from '../language/model.ts'
+import type { Reduction } from '../reduction/symmetry/reduction.ts'
+import { LikenessForms } from '../reduction/view.ts'
 import type { PerState, Search } from '../search/search.ts'
+import { FormTable } from '../store/canonical-set.ts'
 import { isKept } from '../store/disk-canonical-set.ts'
-import { KeptTable } from '../store/disk-set.ts'
-import { StateTable } from '../store/tree-compressed-set.ts'
+import { KeptTable, type StateStore } from '../store/disk-set.ts'
+import { StateLayout } from '../store/layout.ts'
+import type { VisitedSet } from '../store/visited-set.ts'
 import { type CompiledCheck, CompiledSearch } from '../wasm/compiled-search.ts'
+import { type CompiledOptions, CompiledStates } from '../wasm/compiled-states.ts'
 import { KeptStates } from '../wasm/external-set.ts'
 import { tuning } from '../wasm/tuning.ts'
 import { workersWithin } from '../wasm/worker-pool.ts'
 import { HeldStates } from './memory-block-store.ts'
 import { StateBlocks } from './state-blocks.ts'
 
-/** The words of a state for which `tuning.windowStates` is meant. */
+/** The state width, in words, that `tuning.windowStates` assumes. */
 const windowWords = 4
-/** What each word of a state takes in memory at most, with its share of the index and of the parent. */
+/** An upper bound on the memory per word of a state, including its share of the index and the parent pointer. */
 const bytesPerWord = 12
 
-/** What compiled loops have done. */
-type LoopCounts = Pick<CompiledSearch, 'generated' | 'terminal' | 'workers'>
+type CompiledCounts = Pick<CompiledSearch, 'generated' | 'terminal' | 'workers'>
 
-export class StateKeeper {
-  /** The compiled loop, once it has the states. */
-  loop: CompiledSearch | null = null
+export class StoragePolicy {
+  /** The WebAssembly expander, from the time it takes over the visited set until `stopCompiled`. */
+  compiled: CompiledSearch | null = null
   readonly #search: Search
   readonly #parents: PerState
-  readonly #found: CompiledCheck['found']
+  readonly #onFinding: CompiledCheck['found']
   readonly #workers: number
-  /** Stands in for a journal, since the compiled loop knows orbits only as it knows states that are kept elsewhere. */
-  readonly #held: HeldStates | null
-  /** The states in the journal, if they may leave the memory. */
+  /** Replaces the journal in a symmetric search that has none: WebAssembly supports symmetry only with an external set. */
+  readonly #memoryStore: HeldStates | null
+  /** The journal's states; `null` if spilling is not allowed. */
   readonly #disk: StateBlocks | null
   readonly #isCompilable: boolean
   #isOnDisk = false
-  /** Whether the compiled loop was offered the states where they are now. */
-  #isOffered = false
-  #ofEndedLoops: LoopCounts = { generated: 0, terminal: 0, workers: 1 }
+  /** Compilation is attempted once in memory and once on disk. */
+  #hasTriedCompiling = false
+  #stoppedCounts: CompiledCounts = { generated: 0, terminal: 0, workers: 1 }
 
-  constructor(search: Search, parents: PerState, inJournal: StateBlocks | null, found: CompiledCheck['found']) {
-    const { space, reduction, journal, limits } = search
+  /** Gives an empty space a canonicalizing set if the search uses symmetry or a VIEW. Otherwise the space keeps its default set. */
+  static initialize(space: Space, symmetry: Reduction | null, view: Likeness | null, reserve: (bytes: number) => void): void {
+    const { machine, boundary, table } = space
+    if (symmetry !== null) space.moveTo(symmetry.table(table.layout))
+    else if (view !== null) space.moveTo(FormTable.inMemory(new LikenessForms(machine, boundary, view), table.layout, reserve))
+  }
+
+  constructor(search: Search, parents: PerState, journalStates: StateBlocks | null, onFinding: CompiledCheck['found']) {
+    const { reduction, alikeBy, journal, limits } = search
     this.#search = search
     this.#parents = parents
-    this.#found = found
+    this.#onFinding = onFinding
     this.#workers = workersWithin(limits.memoryMax, search.workers ?? 1)
-    this.#held = reduction?.orbits && journal === undefined ? new HeldStates() : null
-    this.#disk = search.canSpill === true ? inJournal : null
-    this.#isCompilable = reduction?.orbits ? (this.#disk ?? this.#held) !== null : space.table instanceof StateTable
+    this.#memoryStore = reduction?.orbits && journal === undefined ? new HeldStates() : null
+    this.#disk = search.canSpill === true ? journalStates : null
+    const hasStore = (this.#disk ?? this.#memoryStore) !== null
+    this.#isCompilable = reduction === undefined ? alikeBy === undefined : reduction.orbits !== null && hasStore
   }
 
-  /** Of states that are in memory, but not in the table. */
+  /** Memory used for states outside the visited set. */
   get bytes(): number {
-    return this.#held?.bytes ?? 0
+    return this.#memoryStore?.bytes ?? 0
   }
 
-  get counts(): LoopCounts {
-    const ended = this.#ofEndedLoops
-    if (this.loop === null) return ended
-    const { generated, terminal, workers } = this.loop
-    return { generated: ended.generated + generated, terminal: ended.terminal + terminal, workers: Math.max(ended.workers, workers) }
+  /** Totals over the current WebAssembly expander and all stopped ones. */
+  get compiledCounts(): CompiledCounts {
+    const stopped = this.#stoppedCounts
+    if (this.compiled === null) return stopped
+    const { generated, terminal, workers } = this.compiled
+    return { generated: stopped.generated + generated, terminal: stopped.terminal + terminal, workers: Math.max(stopped.workers, workers) }
   }
 
-  /** Of a search that goes on from a journal with so many states: leaves them there, if they belong there. Returns whether it has. */
+  /**
+   * Chooses the set for a search that resumes with `size` saved states.
+   * @returns true if the states stay in the journal, false if the caller must load them
+   */
   resume(size: number): boolean {
     const { space } = this.#search
-    this.#isOnDisk = this.#belongOnDisk(size * space.table.layout.wider().words)
+    this.#isOnDisk = this.#shouldSpill(size * space.table.layout.wider().words)
     if (!this.#isOnDisk) return false
-    if (this.#isCompilable && size >= tuning.from) this.loop = this.#compile()
-    this.#isOffered = this.loop !== null
-    this.#leave(size)
+    if (this.#isCompilable && size >= tuning.from) this.compiled = this.#compile()
+    this.#hasTriedCompiling = this.compiled !== null
+    this.#spillInJavaScript(size)
     return space.table.size > 0
   }
 
-  /** Moves the states to where they belong by now. */
+  /** Migrates the set if the search has outgrown it. Call between batches, when every state has its parent. */
   adapt(): void {
     const { space } = this.#search
     const { size, layout } = space.table
-    if (!this.#isOnDisk && this.#belongOnDisk(size * layout.words)) {
-      this.endLoop()
+    if (!this.#isOnDisk && this.#shouldSpill(size * layout.words)) {
+      this.stopCompiled()
       this.#isOnDisk = true
-      this.#isOffered = false
+      this.#hasTriedCompiling = false
     }
-    if (this.#isCompilable && !this.#isOffered && CompiledSearch.pays(space)) {
-      this.loop = this.#compile()
-      this.#isOffered = true
+    if (this.#isCompilable && !this.#hasTriedCompiling && CompiledSearch.pays(space)) {
+      this.compiled = this.#compile()
+      this.#hasTriedCompiling = true
     }
-    if (this.#isOnDisk) this.#leave(size)
+    if (this.#isOnDisk) this.#spillInJavaScript(size)
   }
 
-  endLoop(): void {
-    this.loop?.end()
-    this.#ofEndedLoops = this.counts
-    this.loop = null
+  /** Stops the WebAssembly expander and its workers. The visited set remains usable. */
+  stopCompiled(): void {
+    this.compiled?.end()
+    this.#stoppedCounts = this.compiledCounts
+    this.compiled = null
   }
 
-  /** One thread goes on alone there. Most of the memory is left to it, since nobody can tell when the system gets back what the threads had. */
-  #belongOnDisk(words: number): boolean {
+  /** Disk-backed search is single-threaded. Spill at a quarter of the memory limit, because the workers' shared memory may not be freed promptly. */
+  #shouldSpill(totalWords: number): boolean {
     if (this.#disk === null) return false
-    return this.#workers === 1 || words * bytesPerWord >= Math.min(this.#search.limits.memoryMax / 4, tuning.sharedBytesMax)
+    return this.#workers === 1 || totalWords * bytesPerWord >= Math.min(this.#search.limits.memoryMax / 4, tuning.sharedBytesMax)
   }
 
+  /** Moves the states into a WebAssembly set and returns its expander, or `null` if WebAssembly cannot handle this search. */
   #compile(): CompiledSearch | null {
-    const { space, journal, reduction, limits } = this.#search
-    const store = this.#isOnDisk ? this.#disk : this.#held && new StateBlocks(space, this.#parents, this.#held)
-    const check: CompiledCheck = {
-      ...this.#search,
-      ...(store && { store }),
-      isOnDisk: this.#isOnDisk,
+    const { space, judge, done, journal, limits } = this.#search
+    if (!space.machine.memoizes) return null
+    const compiled = new CompiledSearch({
+      space,
+      judge,
+      done,
       queue: journal?.store?.queue ?? null,
-      orbits: reduction?.orbits ?? null,
       workers: this.#isOnDisk ? 1 : this.#workers,
-      found: this.#found,
+      found: this.#onFinding,
       discovered: (first, parents) => this.#parents.setAll(first, parents),
-    }
-    return CompiledSearch.of(check, limits.reserve)
+      onFull: (set) => space.moveTo(set.plain()),
+    })
+    const options = compiled.visitedSetOptions(limits.reserve)
+    const store = this.#isOnDisk ? this.#disk : this.#memoryStore && new StateBlocks(space, this.#parents, this.#memoryStore)
+    const set = store === null ? this.#createCompiledSet(options) : this.#createExternalSet(store, options)
+    if (set === null) return null
+    space.moveTo(set)
+    return compiled
   }
 
-  /** Where the compiled loop does not see to it, has states stay in the journal once they take some room. */
-  #leave(size: number): void {
+  #createCompiledSet(options: CompiledOptions): VisitedSet | null {
+    const { table } = this.#search.space
+    // Take all spare bits that need no extra word, because widening later discards the transition cache.
+    const wider = table.layout.wider()
+    return CompiledStates.of(table, wider.words > table.layout.words ? table.layout : wider, options)
+  }
+
+  #createExternalSet(store: StateStore, { questions, reserve }: CompiledOptions): VisitedSet | null {
+    const { space, reduction } = this.#search
+    const { table, machine } = space
+    const orbits = reduction?.orbits ?? null
+    const layout =
+      orbits === null ? table.layout : new StateLayout({ familyOf: machine.values.familyOf, sizes: () => orbits.images.sizes() })
+    store.flush()
+    return KeptStates.of(layout, { questions, reserve, store, isOnDisk: this.#isOnDisk, orbits }, isKept(table) ? table.index : null)
+  }
+
+  /** Evicts states once they fill a window, switching to a disk-backed set first if necessary. An external WebAssembly set evicts its own. */
+  #spillInJavaScript(size: number): void {
     const { space, reduction, limits } = this.#search
     const { table } = space
     const store = this.#disk
-    const fills = (states: number): boolean => states * table.layout.words >= windowWords * tuning.windowStates
-    if (isKept(table) && fills(table.index.states.recent)) table.flush()
-    if (isKept(table) || table instanceof KeptStates || !fills(size) || store === null) return
+    const fillsWindow = (states: number): boolean => states * table.layout.words >= windowWords * tuning.windowStates
+    if (isKept(table) && fillsWindow(table.index.states.recent)) table.flush()
+    if (table.isExternal || !fillsWindow(size) || store === null) return
     store.flush()
     const layout = table.layout.wider()
     space.moveTo(reduction?.table(layout, store) ?? new KeptTable(layout, store, limits.reserve, null))

@@ -9,14 +9,11 @@
  */
 import { invariant } from '../../core/invariant.ts'
 import { outside, type Space } from '../engine/space.ts'
-import type { KeptOrbits } from '../reduction/symmetry/reduction.ts'
-import { isKept } from '../store/disk-canonical-set.ts'
-import type { ByteQueue, StateStore } from '../store/disk-set.ts'
-import { StateLayout } from '../store/layout.ts'
+import type { ByteQueue } from '../store/disk-set.ts'
 import type { VisitedSet } from '../store/visited-set.ts'
 import { Pace } from './backoff.ts'
-import { CompiledStates, LoopStates } from './compiled-states.ts'
-import { type KeptOptions, KeptStates } from './external-set.ts'
+import { type CompiledOptions, type CompiledStates, isCompiledSet, type LoopStates } from './compiled-states.ts'
+import type { KeptStates } from './external-set.ts'
 import { candidatesMax, roundBytes } from './memory.ts'
 import type { EngineQuestions } from './module.ts'
 import { QueuedSleepSets } from './queued-sleep-sets.ts'
@@ -26,19 +23,19 @@ import { tuning } from './tuning.ts'
 import { Helpers, placesEach, type RoundsReport } from './worker-pool.ts'
 
 export interface CompiledCheck extends StateCheck {
-  /** Where the states are to stay instead of in memory, if they are. */
-  readonly store?: StateStore
-  readonly isOnDisk: boolean
   /** Where sleep sets may wait instead of in memory. */
   readonly queue: ByteQueue | null
-  /** Needs a store. */
-  readonly orbits: KeptOrbits | null
+  /** Called if the set cannot grow any further. Must move the states to a JavaScript set. */
+  readonly onFull: (set: LoopStates) => void
   /** Is told the parents of new states, which are numbered from `first` on. */
   readonly discovered: (first: number, parents: Int32Array) => void
 }
 
 /** How many states are expanded before the search may look at its limits: by one thread, and at most by each of several. */
 const sliceStates = { alone: 2 ** 14, each: 2 ** 16 }
+
+const isExternal = (set: LoopStates): set is KeptStates => set.isExternal
+const isInMemory = (set: LoopStates): set is CompiledStates => !set.isExternal
 
 export class CompiledSearch {
   /** Successors that were generated, and states without any, in all runs. */
@@ -57,7 +54,7 @@ export class CompiledSearch {
   /** Whether sleep sets are the bits of one number. */
   #hasSets = false
 
-  private constructor(check: CompiledCheck) {
+  constructor(check: CompiledCheck) {
     this.#check = check
     this.#states = check.space.table
   }
@@ -70,36 +67,16 @@ export class CompiledSearch {
     return isLarge && table.size >= tuning.statesPerList * successors.combinations
   }
 
-  /** Takes over the states of a search; `null` where the loop cannot be used. */
-  static of(check: CompiledCheck, reserve: (bytes: number) => void): CompiledSearch | null {
-    const { space } = check
-    if (!space.machine.memoizes) return null
-    const search = new CompiledSearch(check)
-    const { layout } = space.table
-    // With as much room for new values as there is, since everything known is lost when they need more.
-    const roomy = layout.wider()
-    const options = {
-      questions: search.#questions(),
+  /** Returns the options that connect a WebAssembly visited set to this expander. */
+  visitedSetOptions(reserve: (bytes: number) => void): CompiledOptions {
+    const { workers } = this.#check
+    return {
+      questions: this.#questions(),
       reserve,
-      forget: () => search.#forget(),
-      helpers: (states: CompiledStates) => (search.#helpers?.isFor(states) ? search.#helpers : null),
-      places: check.workers > 1 ? placesEach(check.workers) * check.workers : 0,
+      forget: () => this.#forget(),
+      helpers: (states) => (this.#helpers?.isFor(states) ? this.#helpers : null),
+      places: workers > 1 ? placesEach(workers) * workers : 0,
     }
-    const indexed = (): VisitedSet | null => CompiledStates.of(space.table, roomy.words > layout.words ? layout : roomy, options)
-    const states = search.#leave(options) ?? (check.store === undefined ? indexed() : null)
-    if (states === null) return null
-    space.moveTo(states)
-    return search
-  }
-
-  /** Has the states stay in the store from now on, if there is one for them. */
-  #leave(options: Pick<KeptOptions, 'questions' | 'reserve'>): KeptStates | null {
-    const { store, isOnDisk, space, orbits } = this.#check
-    if (store === undefined) return null
-    const { familyOf } = space.machine.values
-    const layout = orbits === null ? space.table.layout : new StateLayout({ familyOf, sizes: () => orbits.images.sizes() })
-    store.flush()
-    return KeptStates.of(layout, { ...options, store, isOnDisk, orbits }, isKept(space.table) ? space.table.index : null)
   }
 
   /**
@@ -121,7 +98,7 @@ export class CompiledSearch {
     while (next < to && !this.#hasFound) {
       this.#sleep?.measure()
       if (!states.makeRoom(candidatesMax)) {
-        this.#check.space.moveTo(states.plain())
+        this.#check.onFull(states)
         break
       }
       this.#ready()
@@ -170,10 +147,10 @@ export class CompiledSearch {
   /** Passes over a state that the engine in JavaScript has expanded, with so many new successors. */
   skip(state: number, found: number): void {
     const { table } = this.#check.space
-    if (table instanceof KeptStates) table.makeRoom()
+    if (isCompiledSet(table) && isExternal(table)) table.makeRoom()
     // Nothing tidies sleep sets while the loop is of no use.
     if (this.#knowledge?.isUseless) this.#sleep = null
-    if (this.#sleep === null || this.#states !== table || !(table instanceof LoopStates)) return
+    if (this.#sleep === null || this.#states !== table || !isCompiledSet(table)) return
     this.#sleepOf(table).allow()
     table.module.skip(state, found)
   }
@@ -193,7 +170,7 @@ export class CompiledSearch {
   /** The states, if the loop can go on with them. */
   #ready(): LoopStates | null {
     const { table } = this.#check.space
-    if (this.#knowledge?.isUseless || !(table instanceof LoopStates)) return null
+    if (this.#knowledge?.isUseless || !isCompiledSet(table)) return null
     const known = this.#knowledge
     if (this.#states !== table || known === null || known.isFull || known.isOutdated) {
       this.#forget()
@@ -212,7 +189,7 @@ export class CompiledSearch {
   /** The other threads, where the search is large enough for them, and they are of use at this state. */
   #helpersAt(state: number, states: LoopStates): Helpers | null {
     const workers = Math.min(this.#check.workers, 1 + Math.floor(states.size / tuning.helpersFrom))
-    if (workers === 1 || this.#pace.isPausedAt(state) || !(states instanceof CompiledStates)) return null
+    if (workers === 1 || this.#pace.isPausedAt(state) || !isInMemory(states)) return null
     if (!this.#helpers?.isFor(states)) {
       this.#helpers?.end()
       this.#helpers = new Helpers(states, this.#check.workers)
@@ -230,7 +207,7 @@ export class CompiledSearch {
   #sleepOf(states: LoopStates): SleepSets {
     if (this.#sleep?.isFor(states)) return this.#sleep
     const { queue } = this.#check
-    this.#sleep = queue !== null && states instanceof KeptStates ? new QueuedSleepSets(states, queue) : new HeldSleepSets(states)
+    this.#sleep = queue !== null && isExternal(states) ? new QueuedSleepSets(states, queue) : new HeldSleepSets(states)
     return this.#sleep
   }
 

@@ -23,7 +23,6 @@ export class Reduction {
   /** What the compiled loop needs; `null` where there are too many permutations for it. */
   readonly orbits: KeptOrbits | null
 
-  /** @param space must be empty */
   constructor(space: Space, declaration: NonNullable<Program['symmetry']>, reserve: (bytes: number) => void) {
     const exchanges = new Exchanges(declaration(), space.machine.values)
     this.#space = space
@@ -33,7 +32,6 @@ export class Reduction {
     if (this.#check !== null) space.beyond = []
     const images = Images.of(exchanges, space.machine.values)
     this.orbits = images && { images, check: this.#check, table: (...args) => this.table(...args) }
-    space.moveTo(this.table(space.table.layout))
   }
 
   /** What is remembered of the states that explored ones become. */
