@@ -8,6 +8,7 @@
  * that changes nothing.
  */
 import { invariant } from '../../core/invariant.ts'
+import type { Expander } from '../engine/expander.ts'
 import { outside, type Space } from '../engine/space.ts'
 import type { ByteQueue } from '../store/disk-set.ts'
 import type { VisitedSet } from '../store/visited-set.ts'
@@ -37,7 +38,7 @@ const sliceStates = { alone: 2 ** 14, each: 2 ** 16 }
 const isExternal = (set: LoopStates): set is KeptStates => set.isExternal
 const isInMemory = (set: LoopStates): set is CompiledStates => !set.isExternal
 
-export class CompiledSearch {
+export class CompiledSearch implements Expander {
   /** Successors that were generated, and states without any, in all runs. */
   generated = 0
   terminal = 0
@@ -79,12 +80,8 @@ export class CompiledSearch {
     }
   }
 
-  /**
-   * Expands states from `head` on, at most until `end`, which is the end of a level. Ends early where there are as many states as `sizeMax`, where
-   * something was found, and where the engine in JavaScript must expand the next state.
-   * @returns how many were expanded
-   */
-  run(head: number, end: number, sizeMax: number): number {
+  /** Also ends the batch before a state that only the JavaScript expander can handle. */
+  expand(head: number, end: number, sizeMax: number): number {
     const states = this.#ready()
     if (states === null) return 0
     const team = this.#helpersAt(head, states)

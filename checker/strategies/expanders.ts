@@ -1,0 +1,87 @@
+/** The JavaScript `Expander`, and the one that combines it with WebAssembly. `CompiledSearch` is the WebAssembly expander, serial and parallel. */
+import type { Expander } from '../engine/expander.ts'
+import { judgeSteps, judgeTerminal, type PerState, type Search } from '../search/search.ts'
+import type { StoragePolicy } from './storage-policy.ts'
+
+/** Handles any state, running model code on cache misses. That can be slow, so each batch is one state, and limits are checked in between. */
+export class JavaScriptExpander implements Expander {
+  generated = 0
+  terminal = 0
+  readonly #search: Search
+  readonly #parents: PerState
+  readonly #currentDepth: () => number
+
+  /** @param currentDepth returns the level that is being expanded; initial states have level 1 */
+  constructor(search: Search, parents: PerState, currentDepth: () => number) {
+    this.#search = search
+    this.#parents = parents
+    this.#currentDepth = currentDepth
+  }
+
+  addInitial(values: ArrayLike<number>): void {
+    const { space } = this.#search
+    const firstNew = space.table.size
+    const id = space.add(values)
+    this.generated++
+    if (id >= firstNew) this.#discover(id, -1, 1)
+  }
+
+  expand(from: number): number {
+    const search = this.#search
+    const { space, reduction } = search
+    const depth = this.#currentDepth()
+    space.load(from)
+    reduction?.check(space.values)
+    const firstNew = space.table.size
+    const count = space.expand()
+    reduction?.checkCut()
+    this.generated += count
+    if (count === 0) {
+      this.terminal++
+      judgeTerminal(search, space.values, depth, { state: from })
+    }
+    if (space.failed.length > 0) judgeSteps(search, depth + 1, from)
+    for (let state = firstNew; state < space.table.size; state++) this.#discover(state, from, depth + 1)
+    return 1
+  }
+
+  #discover(state: number, parent: number, depth: number): void {
+    const { space, judge, findings } = this.#search
+    this.#parents.set(state, parent)
+    const found = judge.judge(space.peek(state))
+    if (found.length > 0) findings.states(found, depth, { state })
+  }
+}
+
+/** Uses WebAssembly when the storage policy provides it, and JavaScript for each state that WebAssembly declines. Never returns 0. */
+export class TieredExpander implements Expander {
+  readonly #search: Search
+  readonly #storage: StoragePolicy
+  readonly #fallback: Expander
+
+  constructor(search: Search, storage: StoragePolicy, fallback: Expander) {
+    this.#search = search
+    this.#storage = storage
+    this.#fallback = fallback
+  }
+
+  get generated(): number {
+    return this.#fallback.generated + this.#storage.compiledCounts.generated
+  }
+
+  get terminal(): number {
+    return this.#fallback.terminal + this.#storage.compiledCounts.terminal
+  }
+
+  expand(from: number, levelEnd: number, sizeMax: number): number {
+    const { space } = this.#search
+    const sizeBefore = space.table.size
+    this.#storage.adapt()
+    const { compiled } = this.#storage
+    const expanded = compiled?.expand(from, levelEnd, sizeMax) ?? 0
+    if (expanded > 0) return expanded
+    this.#fallback.expand(from, from + 1, sizeMax)
+    compiled?.skip(from, space.table.size - sizeBefore)
+    return 1
+  }
+}
