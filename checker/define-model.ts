@@ -1,4 +1,4 @@
-/** `defineModel`, with which every model begins. */
+/** `defineModel`, the entry point of the modelling language. */
 
 import { badModel, UserError } from '../core/errors.ts'
 import { requireOptions } from '../core/options.ts'
@@ -30,7 +30,7 @@ export function defineModel<
 >(spec: ModelSpec<C, B, L>): Model {
   requireParts(spec)
   const bugs = Object.entries(spec.bugs ?? {}).map(([name, bug]) => [name, typeof bug === 'string' ? { about: bug } : bug] as const)
-  // Files whose types nobody has checked may leave out rows or columns, too, and what the model is about.
+  // Models written in plain JavaScript may omit `about` and the parts of a table.
   const tables = Object.entries(spec.tables ?? {}).map(([name, table]) => [
     name,
     Object.assign({ rows: {}, columns: {}, expect: {} }, table),
@@ -53,7 +53,7 @@ export function defineModel<
   }
 }
 
-/** Files whose types nobody has checked may lack anything. */
+/** Validates the required fields at run time, for models that were not type-checked. */
 function requireParts(spec: {
   readonly name: string
   readonly state: unknown
@@ -65,7 +65,7 @@ function requireParts(spec: {
     if (typeof spec[part] !== 'function') throw badModel(`model ${spec.name} lacks \`${part}\`, which is a function; see docs/models.md`)
 }
 
-/** The properties of a model, and that it refines another one. */
+/** Returns the model's `properties` function, extended by a step property named `refines`. */
 function refining<C extends ConstantDecls, B extends Readonly<Record<string, string | Bug>>, L extends Layout>(
   { name, properties }: ModelSpec<C, B, L>,
   refines: RefinedModel<C, L>,

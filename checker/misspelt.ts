@@ -1,15 +1,15 @@
-/** Fields that look misspelt: functions of the model go on with `undefined` where they only compare them. */
+/** Detects probable typos in field names. A model that only compares a missing field gets `undefined` and no error. */
 import type { Json } from '../core/json.ts'
 import { nearest } from '../core/names.ts'
 import type { Machine } from './engine/machine.ts'
 import { isField } from './memo/tracking.ts'
 
-/** Asked for, had by nothing in the model, and spelt nearly like a field that was there; each in words. */
+/** Describes each field that the model read, that no value has, and whose name is close to that of an existing field. */
 export function misspelt(machine: Machine): string[] {
   return [...misspeltMembers(machine), ...misspeltPatterns(machine)]
 }
 
-/** Of `where({ kind: 'vote' })`: an element without the field is not among those that it finds. */
+/** Checks the fields of patterns such as `where({ kind: 'vote' })`, which silently skip elements that lack the field. */
 function misspeltPatterns({ values, memo }: Machine): string[] {
   const { patterns } = memo.tracker
   const unknown = new Set(patterns.keys())

@@ -1,6 +1,6 @@
 /**
- * Refinement: each step of one model is a step of another, more abstract one, or changes nothing that this one knows (Abadi & Lamport, The
- * Existence of Refinement Mappings, 1991, for safety). Steps are compared by the plain interpreter.
+ * Checks refinement for safety: every step of a model maps to a step of a more abstract model, or to a stuttering step (Abadi & Lamport,
+ * The Existence of Refinement Mappings, 1991). The abstract model runs in the interpreter.
  */
 import { badModel, badOption } from '../core/errors.ts'
 import { canonicalKey, type Json, plain, sameJson } from '../core/json.ts'
@@ -14,16 +14,16 @@ import { type Program, type ProgramOptions, program } from './language/program.t
 import type { Judgement } from './language/properties.ts'
 import type { FlatSlot } from './language/state.ts'
 
-/** For `on.step`. */
+/** A step predicate to pass to `on.step`. */
 export interface Refinement<V> {
   (before: V, after: V): Judgement
-  /** The same for a state that the refining model starts in. */
+  /** Checks that an initial state maps to an initial state of the abstract model. */
   readonly begins: (start: V) => Judgement
 }
 
 /**
- * Says that a model is another one, seen through `view`: the values of the other one's slots, by their names.
- *
+ * Creates a step predicate which checks that the current model refines `model`.
+ * @param view the refinement mapping: returns the values of the abstract model's slots, by name
  * @example on.step('the queue is a lock', refinement(lock, (s) => ({ holder: s.queue.first ?? null })))
  */
 export function refinement<V>(
@@ -37,7 +37,7 @@ export function refinement<V>(
   return Object.assign(check, { begins: (start: V) => abstract.judgeStart(view(start)) })
 }
 
-/** The refinements that a program is checked to be. */
+/** Returns the selected properties that are refinements, each with its check of initial states. */
 export function refinementsOf({
   properties,
 }: Program): readonly { readonly property: string; readonly begins: Refinement<unknown>['begins'] }[] {
@@ -51,7 +51,7 @@ class AbstractModel {
   readonly #model: Model
   readonly #options: ProgramOptions
   #simulation: Simulation | null = null
-  /** By state, those after a step. */
+  /** Caches the successors of abstract states, by canonical key. */
   readonly #successors: Map<string, ReadonlySet<string>> = new Map()
 
   constructor(model: Model, options: ProgramOptions) {
@@ -103,7 +103,7 @@ class AbstractModel {
     })
   }
 
-  /** Only what differs, where that is asked for. */
+  /** Formats a state. With `other`, lists only the slots that differ from it. */
   #text(state: State, other?: State): string {
     const shown = this.#slots.flatMap(({ name }, i) =>
       other !== undefined && sameJson(state[i], other[i]) ? [] : [`${name} ${JSON.stringify(state[i])}`],
@@ -112,7 +112,7 @@ class AbstractModel {
   }
 }
 
-/** What a view gives for a slot, also where that is a part of a network which is given as it is. */
+/** Returns the mapping's value for a family of slots. A family named `network.part` may also be supplied as a whole network. */
 function heldBy(given: Readonly<Record<string, unknown>>, family: string): unknown {
   if (Object.hasOwn(given, family)) return given[family]
   const [network = '', part = ''] = family.split('.')
@@ -127,7 +127,7 @@ function valueFor(slot: FlatSlot['slot'], value: unknown, name: string): Json {
   return [...(value as Iterable<unknown>)].reduce<Json>((all, element) => put(all, copied(element, name)), [])
 }
 
-/** What the engine shows of a cell is not the value itself. Its key is its text. */
+/** Converts a value to plain JSON through its canonical key, because the engine passes proxies to model code. */
 function copied(value: unknown, name: string): Json {
   return plain(JSON.parse(canonicalKey(value, name)))
 }

@@ -1,6 +1,8 @@
 /**
- * The state space as far as it is known: the current state, its successors, and the table of all states found. The loop
- * over a state's transitions touches typed arrays only; the machine runs model code where it meets something new.
+ * The explored part of the state space: the visited set, and a cursor on one current state with its successors.
+ *
+ * Successors come from cached transition lists, whose writes are applied directly to the packed state. The loop over transitions therefore
+ * touches only typed arrays, and model code runs only on a cache miss.
  */
 import { extended } from '../../core/growing-array.ts'
 import { StateLayout } from '../store/layout.ts'
@@ -11,34 +13,34 @@ import { entryHead } from './lists.ts'
 import type { Machine } from './machine.ts'
 import type { ListPart } from './successors.ts'
 
-/** A successor that the boundary cuts off. */
+/** The ID reported for a state that the boundary prunes. */
 export const outside = -1
 
 export class Space {
   readonly machine: Machine
   table: VisitedSet
-  /** Value ids of the current state, per slot. */
+  /** The value ID in each slot of the current state. */
   readonly values: Int32Array
-  /** Successors of the current state, in the model's order: state numbers and what leads there. */
+  /** The successor IDs from the last `expand`, in the model's order. `instances` holds the action instance that leads to each. */
   successors: Int32Array = new Int32Array(256)
   instances: Int32Array = new Int32Array(256)
-  /** Step checks that failed on the way to successor `at`: numbers in `machine.steps.failures`. */
+  /** Step checks that failed in the last `expand`. `at` indexes `successors`, and `failure` indexes the machine's list of step failures. */
   readonly failed: { readonly at: number; readonly failure: number }[] = []
-  /** Successors that the boundary cut off so far. */
+  /** The number of states that the boundary has pruned, duplicates included. */
   cut = 0
-  /** The first state that had such a successor, or `outside`. */
+  /** The first state that had a pruned successor, or `outside` if there is none. */
   edge: number = outside
-  /** Where it is asked for, the value ids of the successors that the boundary cut off from the current state, in order. */
+  /** The unpacked pruned successors of the current state, in order. Recorded only if a caller sets this to an array. */
   beyond: Int32Array[] | null = null
   /** Whether the boundary excluded an initial state. */
   startsOutside = false
-  /** Per action, states in which it was enabled, and transitions by lists that were not kept. */
+  /** Per action, the number of states in which it was enabled. `taken` counts only transitions of uncached lists; see `takenPerAction`. */
   readonly enabled: Float64Array
   readonly taken: Float64Array
   #words: Int32Array
   #next: Int32Array
   readonly #other: Int32Array
-  /** Whether a state is kept, if the model has a boundary. */
+  /** `null` if the model has no boundary. */
   readonly boundary: Boundary | null
   readonly #mask: Int32Array
   #current = outside
@@ -57,7 +59,7 @@ export class Space {
     this.#mask = new Int32Array(Math.ceil(actions.length / 32))
   }
 
-  /** Stores an initial state; `outside` if the boundary excludes it. */
+  /** Adds an initial state and returns its ID, or `outside` if the boundary excludes it. */
   add(state: ArrayLike<number>): number {
     this.values.set(state)
     if (this.boundary === null || this.boundary.ask(this.values)) return this.keep(state)
@@ -66,14 +68,14 @@ export class Space {
     return outside
   }
 
-  /** Stores a state that is inside the boundary. */
+  /** Adds a state without checking the boundary, and returns its ID. */
   keep(state: ArrayLike<number>): number {
     this.#makeRoom()
     this.table.layout.pack(state, this.#words)
     return this.table.put(this.#words)
   }
 
-  /** Keeps the states in another table from now on, which has them under the same numbers. */
+  /** Replaces the visited set by one that holds the same states under the same IDs. Outside this class, only `StoragePolicy` calls it. */
   moveTo(table: VisitedSet): void {
     const { layout } = table
     this.table = table
@@ -82,21 +84,21 @@ export class Space {
     layout.pack(this.values, this.#words)
   }
 
-  /** Makes a known state the current one. */
+  /** Makes a visited state the current one. */
   load(id: number): void {
     this.#current = id
     this.table.get(id, this.#words)
     this.table.layout.unpack(this.#words, this.values)
   }
 
-  /** The value ids of a known state, valid until the next call. */
+  /** Returns the value IDs of a visited state, in a buffer that the next `peek` or `expand` overwrites. */
   peek(id: number): Int32Array {
     this.table.get(id, this.#next)
     this.table.layout.unpack(this.#next, this.#other)
     return this.#other
   }
 
-  /** Finds all successors of the current state once more, for a trace or a graph: nothing is counted, or judged again. */
+  /** Expands the current state again, to build a trace or a graph, without updating statistics or checking step properties. */
   revisit(): number {
     const { cut } = this
     const { successors } = this.machine
@@ -107,7 +109,10 @@ export class Space {
     return found
   }
 
-  /** Finds all successors of the current state. Returns how many there are. */
+  /**
+   * Generates all successors of the current state, adds them to the visited set, and returns their number.
+   * @param count whether to update the per-action statistics
+   */
   expand(count = true): number {
     const { machine, values } = this
     machine.successors.expansions++
@@ -117,7 +122,7 @@ export class Space {
     let found = 0
     const { successors } = machine
     const parts = successors.parts(values)
-    // Parts may be divided meanwhile, which holds from the next state on.
+    // A group may be split during this loop. The split takes effect from the next state on.
     const { idle, lists } = successors
     idle.lookAt(values)
     for (let number = idle.nextBusy(0); number < parts.length; number = idle.nextBusy(number + 1)) {
@@ -138,7 +143,7 @@ export class Space {
     return found
   }
 
-  /** The state that the entry at this position of a list leads to. */
+  /** Applies the transition at this position of a list to the current state, and returns the successor's ID. */
   fire(position: number): number {
     const { lists } = this.machine.successors
     while (this.#write(lists.data, position + entryHead, lists.instanceAt(position)) < 0) this.#makeRoom()
@@ -147,7 +152,7 @@ export class Space {
     return state
   }
 
-  /** The list of what these actions do in the current state, as far as it is wanted; it lasts until the next call. */
+  /** Returns a list of the transitions of these actions whose instances pass `wanted`. The list is valid until the next call. */
   some(actions: ReadonlySet<number>, wanted: (instance: number) => boolean): number {
     this.machine.successors.lists.discard()
     const list = this.machine.successors.some(actions, wanted, this.values)
@@ -155,7 +160,7 @@ export class Space {
     return list
   }
 
-  /** The lists of the current state, in the model's order. */
+  /** Returns the transition lists of the current state, in the model's order. */
   lists(): number[] {
     const { values } = this
     const { successors } = this.machine
@@ -171,7 +176,9 @@ export class Space {
     return found
   }
 
-  /** Transitions taken per action, by all expansions. */
+  /**
+   * Returns the number of transitions per action. Cached lists count their uses, so the totals are computed here and not per transition.
+   */
   takenPerAction(): Float64Array {
     const { lists } = this.machine.successors
     const { instances } = this.machine.actions
@@ -186,7 +193,7 @@ export class Space {
     return taken
   }
 
-  /** Finds the successors in a list that was just asked for. */
+  /** Applies a list that was just looked up, and discards it unless it is cached. Returns the new number of successors. */
   #offered(list: number, from: number, count: boolean): number {
     const { values, successors } = this.machine
     const { lists } = successors
@@ -197,7 +204,7 @@ export class Space {
     return found
   }
 
-  /** Finds the successors in a list, numbering them from `from`. Returns how many there are now. */
+  /** Appends the successors of a list at index `from`, and returns the new number of successors. */
   #follow(list: number, from: number): number {
     const { data, header } = this.machine.successors.lists
     const end = data[list] as number
@@ -216,7 +223,9 @@ export class Space {
     return found
   }
 
-  /** Follows a list once more, after a family has outgrown its bits. States that were stored meanwhile keep their numbers. */
+  /**
+   * Undoes the bookkeeping for a partly applied list, widens the layout and applies the list again. States added meanwhile keep their IDs.
+   */
   #again(list: number, from: number, cut: number): number {
     if (this.beyond !== null) this.beyond.length -= this.cut - cut
     this.cut = cut
@@ -225,7 +234,10 @@ export class Space {
     return this.#follow(list, from)
   }
 
-  /** Applies the writes and operations that start here to the current state. Returns where they end, or -1 where a value needs more bits. */
+  /**
+   * Builds a successor in `#next` from the writes and operations at offset `from`. Returns their end offset, or -1 if a value needs more
+   * bits.
+   */
   #write(data: Int32Array, from: number, instance: number): number {
     const { wordOf, shiftOf, maskOf } = this.table.layout
     const words = this.#words
@@ -253,7 +265,7 @@ export class Space {
   #put(): number {
     if (this.#isCurrent()) return this.#current
     if (this.boundary !== null) {
-      // Known states are inside; looking one up is cheaper than asking.
+      // A visited state has already passed the boundary, and the lookup is cheaper than evaluating it.
       const known = this.table.find(this.#next)
       if (known >= 0) return known
       this.table.layout.unpack(this.#next, this.#other)
@@ -298,7 +310,7 @@ export class Space {
     }
   }
 
-  /** Widens the table where new values need it. */
+  /** Widens the layout if newly interned values need more bits. */
   #makeRoom(): void {
     this.machine.adapt()
     if (this.table.layout.fits()) return

@@ -1,4 +1,4 @@
-/** What a model says that states are alike by, as the form of a state: a number for each part of it. */
+/** Implements TLC's VIEW: two states count as equal if every component of the view has the same value in both. */
 import { badModel } from '../../core/errors.ts'
 import { getOrMake } from '../../core/get-or-make.ts'
 import type { Boundary } from '../engine/boundary.ts'
@@ -7,7 +7,7 @@ import type { Likeness } from '../language/model.ts'
 import type { Forms } from '../store/canonical-set.ts'
 import { StateLayout } from '../store/layout.ts'
 
-/** Numbers what a part is in states. */
+/** Maps a state to a dense ID for the value of one view component. `size` returns the number of IDs so far. */
 interface Part {
   readonly of: (state: Int32Array) => number
   readonly size: () => number
@@ -47,7 +47,10 @@ function numbered(of: (state: Int32Array) => unknown): Part {
   return { of: (state) => getOrMake(numbers, of(state), () => numbers.size), size: () => numbers.size }
 }
 
-/** No state beyond the boundary is like another: each that is kept violates something, which has to be told of it. */
+/**
+ * The extra component for a model with a boundary. A state outside it is stored only if it violates a property, so it must not be merged
+ * with another.
+ */
 function placeOf(boundary: Boundary, state: Int32Array): string {
   if (boundary.isInside(state)) return 'inside'
   return boundary.ask(state) ? state.join() : 'left out'

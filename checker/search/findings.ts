@@ -1,21 +1,22 @@
-/** What a search has found: violations and witnesses, each with enough to rebuild its trace. */
+/** Collects violations and witnesses, each with enough information to rebuild its trace, and decides when the search can stop. */
 
 import type { Space } from '../engine/space.ts'
 import type { StateFinding } from '../engine/state-properties.ts'
 import { deadlockProperty } from '../language/program.ts'
 import type { PropertyKind, Trace } from '../language/trace.ts'
 
-/** A path as instances from an initial state, or the state at its end for a search that keeps parents. */
+/** Locates a finding. Exhaustive searches record only the last state, and follow parent pointers from there. */
 export interface PathEnd {
   readonly state: number
-  /** The last step, where it is the step itself that violates. */
+  /** The violating step from `state`, for a step property. */
   readonly instance?: number
-  /** The whole path, where the search walked it. */
+  /** The whole path, if a random walk found it. */
   readonly walk?: { readonly initial: number; readonly instances: readonly number[] }
-  /** The same, where another thread walked it. */
+  /** The finished trace, if a walk on another thread found it. */
   readonly trace?: Trace
 }
 
+/** A violation, or the witness of a `sometimes` property. */
 export interface Found {
   readonly property: string
   readonly kind: PropertyKind
@@ -29,17 +30,20 @@ export class Findings {
   readonly violations: Found[] = []
   /** The first violation or witness per property. */
   readonly first: Map<string, Found> = new Map()
-  /** The property whose witness the search is for; null: it is for violations. */
+  /** The target property of a witness search; `null` in an ordinary check. */
   readonly witness: string | null
   readonly #max: number
   readonly #witnessed: (property: string) => void
   readonly #space: Space | null
-  /** The properties of `violations`. */
+  /** The names of the properties in `violations`. */
   readonly #violated: Set<string> = new Set()
-  /** How many states there were when as many violations had been found as were asked for. */
+  /** The number of states at the time `violations` became full. Set only if the search continues beyond that; see `enough`. */
   statesThen: number | null = null
 
-  /** With a space, violations of other properties are looked for a little longer. */
+  /**
+   * @param onWitness called when a `sometimes` property is satisfied
+   * @param space enables the extended search that `enough` describes
+   */
   constructor(
     max: number,
     witnessed: (property: string) => void,
@@ -51,12 +55,15 @@ export class Findings {
     this.witness = witness
   }
 
-  /** Whether as many violations have been found as were asked for, and, where some are of the same property, as many states again were seen. */
+  /**
+   * Whether the search can stop: the witness was found, or `violations` is full. If a property is repeated there while another could still
+   * fail, the search continues until the number of states has doubled.
+   */
   get enough(): boolean {
     return (this.#space?.table.size ?? 0) >= this.enoughAt
   }
 
-  /** With how many states that will be, if nothing more is found. */
+  /** The number of states at which `enough` becomes true, unless more is found. */
   get enoughAt(): number {
     if (this.isWitnessed) return 0
     if (this.violations.length < this.#max) return Number.POSITIVE_INFINITY
@@ -65,7 +72,7 @@ export class Findings {
     return 2 * this.statesThen
   }
 
-  /** Whether the witness was found that the search is for. */
+  /** Whether a witness search has found its witness. */
   get isWitnessed(): boolean {
     return this.witness !== null && this.first.has(this.witness)
   }
@@ -74,7 +81,7 @@ export class Findings {
     return this.violations.length > this.#violated.size
   }
 
-  /** Whether there is a property that states or steps can violate, and that none has. */
+  /** Whether any safety property, deadlock included, has not been violated yet. */
   #mayFail({ machine }: Space): boolean {
     const { properties, done } = machine.program
     const others = [...properties].some(([name, { kind }]) => (kind === 'always' || kind === 'step') && !this.#violated.has(name))
@@ -94,7 +101,7 @@ export class Findings {
     }
   }
 
-  /** A violation of another property takes the place of a repeated one. */
+  /** Returns whether the violation can be recorded. If the list is full, a newly violated property evicts the last repeat of another. */
   #hasRoom({ property }: Found): boolean {
     if (this.violations.length < this.#max) return true
     if (this.#violated.has(property) || !this.#isRepeated) return false

@@ -1,4 +1,4 @@
-/** What a check is asked and what it answers. */
+/** The progress reports and the result of a check. */
 import type { ConstantValue } from '../language/constants.ts'
 import type { PropertyKind, Strategy, Trace } from '../language/trace.ts'
 
@@ -8,17 +8,17 @@ export type Limit = 'states' | 'depth' | 'time' | 'memory' | 'walks' | 'interrup
 export interface Progress {
   readonly distinct: number
   readonly generated: number
-  /** Known states that have not been expanded yet; for walks, how many are still to come. */
+  /** The number of discovered states that are not expanded yet. For random walks, the number of walks remaining. */
   readonly frontier: number
   readonly depth: number
   readonly seconds: number
-  /** How many of the states an earlier process had found; 0 if left out. */
+  /** The number of states restored from a checkpoint; 0 if absent. */
   readonly earlier?: number
   /** Resident memory of the process. */
   readonly memoryBytes: number
-  /** How many states there will be, at most ten times apart; `null` where the search cannot tell. Breadth-first search only. */
+  /** An estimated range for the final number of states, spanning at most a factor of ten; `null` if there is no estimate. BFS only. */
   readonly expected?: { readonly least: number; readonly most: number } | null
-  /** Slots whose values still grow, which may never end. Breadth-first search only. */
+  /** Slots whose values keep growing, which suggests an infinite state space. BFS only. */
   readonly growing?: readonly string[]
 }
 
@@ -28,9 +28,9 @@ export interface PropertyResult {
   readonly verdict: Verdict
   /** The level (initial states are level 1) of the violation, or of the witness of a `sometimes`. */
   readonly depth: number | null
-  /** What is wrong, why it is `inconclusive`, or what a liveness property that holds leaves aside. */
+  /** Describes the violation, the reason for `inconclusive`, or the executions that a liveness verdict ignores. */
   readonly message: string | null
-  /** The part that failed, of a property made of named parts. */
+  /** The failing part, if the property consists of named parts. */
   readonly part: string | null
   /** The first counterexample, a lasso for a liveness property, or the witness of a `sometimes`. */
   readonly trace: Trace | null
@@ -44,7 +44,7 @@ export interface Violation {
   readonly trace: Trace
 }
 
-/** A probability that the runs so far were bound to find a bug of the given depth, were there one. */
+/** PCT's lower bound on the probability that the walks would have found a bug of this depth. */
 export interface Guarantee {
   readonly bugDepth: number
   readonly probabilityPerRun: number
@@ -57,22 +57,22 @@ export interface CheckResult {
   readonly model: string
   readonly constants: Readonly<Record<string, ConstantValue>>
   readonly bugs: readonly string[]
-  /** Whether the fairness that actions declare counted. */
+  /** Whether declared fairness was assumed. */
   readonly fairness: boolean
   readonly strategy: Strategy
   readonly seed: number | null
-  /** The `sometimes` property that alone was looked for; `null`: all that is in `properties` was checked. */
+  /** The target property of a witness search; `null` in an ordinary check. */
   readonly witness: string | null
   readonly verdict: Verdict
   /** The limit that ended the check, if one did. */
   readonly limit: Limit | null
   /** Structurally different states reached, initial ones included. */
   readonly distinct: number
-  /** Where one state stood for all that are alike by symmetry: how many were explored, which is `distinct`, and for how many they stood. */
+  /** With symmetry reduction: the number of orbits explored, which equals `distinct`, and the total number of states in them. */
   readonly symmetry: { readonly orbits: number; readonly states: number } | null
-  /** Why all states were explored although the model asks for one of each orbit; `null` where it does not, or got it. */
+  /** Why symmetry reduction was not used although the model requests it; otherwise `null`. */
   readonly unreduced: string | null
-  /** What tells the states apart that count, where others count as one of them and were not explored; `null` where all count. */
+  /** The name of the VIEW by which states were compared, or `null` if whole states were compared. */
   readonly alikeBy: string | null
   /** Initial states plus one per successor produced, repetitions and self-loops included. */
   readonly generated: number
@@ -82,10 +82,10 @@ export interface CheckResult {
   readonly levels: readonly number[]
   /** States without any successor. */
   readonly terminal: number
-  /** Successors that the boundary cut off. */
+  /** The number of states that the boundary pruned, duplicates included. */
   readonly outside: number
   readonly walks: number | null
-  /** How many threads explored: only large searches, and only breadth-first ones without symmetry, have use for more than one. */
+  /** The number of threads used. Only large breadth-first searches without reduction, and long runs of walks, use more than one. */
   readonly workers: number
   readonly seconds: number
   readonly statesPerSecond: number
@@ -96,42 +96,42 @@ export interface CheckResult {
   readonly memoBytes: number
   /** The graph on which liveness properties were decided, as allocated. */
   readonly graphBytes: number
-  /** How many times a function of the model ran. */
+  /** The number of calls to functions of the model. */
   readonly modelRuns: number
   /** Transitions taken per action, and states in which it was enabled. */
   readonly actions: Readonly<Record<string, { readonly taken: number; readonly enabled: number }>>
   readonly properties: Readonly<Record<string, PropertyResult>>
   /** Actions that were taken, and never changed the state. */
   readonly ineffective: readonly string[]
-  /** Properties of the kind `leadsTo` that say nothing, since no state satisfies their first condition. */
+  /** `leadsTo` properties that hold vacuously, because no state satisfies their first condition. */
   readonly unasked: readonly string[]
-  /** Fields that functions of the model asked for, that nothing has, and that are spelt nearly like one that exists; each in words. */
+  /** A description of each field that the model read, that no value has, and whose name is close to that of an existing field. */
   readonly misspelt: readonly string[]
-  /** Where a limit ended an exhaustive search: slots whose values were still growing, which a `boundary` could end. */
+  /** If a limit ended an exhaustive search: the slots whose values were still growing, and which may need a `boundary`. */
   readonly growing: readonly string[]
-  /** Properties of the model that were not asked for. */
+  /** Properties of the model that were not selected. */
   readonly unchecked: readonly string[]
-  /** Why nothing could be decided, where that is neither a limit nor told of a property. */
+  /** Why the verdict is inconclusive, if neither `limit` nor a property's message explains it. */
   readonly reason: string | null
   readonly violations: readonly Violation[]
-  /** Distinct values per slot or family of slots: what makes the space large. */
+  /** The number of distinct values per slot or family, which shows what makes the state space large. */
   readonly slots: Readonly<Record<string, number>>
   readonly guarantee: Guarantee | null
   /** Complete sentences about anything that may make the verdict mean less than it seems, such as an option that had no effect. */
   readonly warnings: readonly string[]
 }
 
-/** How many states a check has seen, those included for which others stood. */
+/** Returns the number of states covered, counting every member of each orbit. */
 export function statesSeen({ distinct, symmetry }: CheckResult): number {
   return symmetry?.states ?? distinct
 }
 
-/** To be said behind the states of a result: what told them apart, where others counted as one of them. */
+/** Returns a clause to append to a state count if a VIEW was used, or else an empty string. */
 export function toldApart({ alikeBy }: CheckResult): string {
   return alikeBy === null ? '' : ` that ${alikeBy} tells apart`
 }
 
-/** What a check has to show: its counterexamples, or the witness that it was for. */
+/** Returns the counterexamples of a check, or the witness of a witness search. */
 export function foundBy({ violations, witness, properties }: CheckResult): readonly Violation[] {
   if (witness === null) return violations
   const trace = properties[witness]?.trace ?? null

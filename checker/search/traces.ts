@@ -1,4 +1,6 @@
-/** Rebuilds the path to a finding: from parent pointers by expanding each state on the way once more, or from the walk itself. */
+/**
+ * Rebuilds the trace to a finding, from a recorded walk or from parent pointers. Steps are not stored, so each parent is expanded again.
+ */
 import { invariant } from '../../core/invariant.ts'
 import type { Json } from '../../core/json.ts'
 import { outside } from '../engine/space.ts'
@@ -6,7 +8,7 @@ import type { Strategy, Trace, TraceStep } from '../language/trace.ts'
 import type { Found, PathEnd } from './findings.ts'
 import type { PerState, Search } from './search.ts'
 
-/** How a trace was found. */
+/** The strategy and seed that produced a trace. */
 export interface How {
   readonly strategy: Strategy
   readonly seed: number | null
@@ -30,7 +32,7 @@ export function traceOf(found: Found, search: Search, parents: PerState | null, 
   }
 }
 
-/** The path by which an exhaustive search first left the boundary; without steps where it began outside. */
+/** Returns the action instances of the first path that left the boundary. Empty if an initial state is outside, or no path left it. */
 export function pathOut(search: Search, parents: PerState | null): readonly number[] {
   const { space } = search
   if (space.startsOutside || space.edge === outside) return []

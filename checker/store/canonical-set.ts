@@ -1,22 +1,21 @@
 /**
- * The visited set of a search that explores one state for all that are alike: the first that it met of each form. These are states that steps of
- * the model lead to, and so are the paths between them.
+ * A visited set that stores one state per equivalence class, for symmetry and VIEW. Lookups use the canonical form, but the stored
+ * representative is the first state reached. Paths between stored states are therefore real executions of the model.
  */
 import type { StateLayout } from './layout.ts'
 import { StateTable } from './tree-compressed-set.ts'
 import type { IndexedVisitedSet, StateList } from './visited-set.ts'
 
-/** What states that are alike have in common. */
+/** Maps each state to a canonical form that is equal for exactly the states of one equivalence class. */
 export interface Forms {
   readonly layout: StateLayout
-  /** For how many states the form stands that was made last. */
+  /** The class size of the state that was canonicalized last. */
   readonly size: number
-  /** The form of a state, valid until the next call. */
+  /** Returns the canonical form, in a buffer that the next call overwrites. */
   formOf(state: Int32Array): Int32Array
 }
 
 export class FormTable implements IndexedVisitedSet {
-  /** For how many states the explored ones stand. */
   represented = 0
   readonly memoBytes = 0
   readonly isIndexed = true
@@ -24,13 +23,13 @@ export class FormTable implements IndexedVisitedSet {
   readonly isCompiled = false
   readonly #forms: Forms
   readonly #states: StateList
-  /** The forms of the states, under the same numbers. */
+  /** The canonical forms, under the same IDs as their representatives. */
   readonly #known: StateList & Pick<IndexedVisitedSet, 'find'>
   readonly #values: Int32Array
   #form: Int32Array
-  /** The words of the state whose form is packed. */
+  /** The state whose canonical form is in `#form`. */
   #packed: Int32Array = new Int32Array(0)
-  /** For how many states that form stands. The table of forms may make others before it is needed. */
+  /** The class size of that state. It is saved because a lookup on disk may canonicalize other states. */
   #alike = 0
 
   protected constructor(forms: Forms, states: StateList, known: StateList & Pick<IndexedVisitedSet, 'find'>) {
@@ -57,7 +56,6 @@ export class FormTable implements IndexedVisitedSet {
     return this.#states.bytes + this.#known.bytes
   }
 
-  /** The number of the form that the state with these words has. */
   put(words: Int32Array): number {
     this.#pack(words)
     const { size } = this.#known
@@ -74,7 +72,7 @@ export class FormTable implements IndexedVisitedSet {
     return this.#known.find(this.#form)
   }
 
-  /** Writes the words of the state that stands for all of a form. */
+  /** Writes the representative of a class. */
   get(form: number, words: Int32Array): void {
     this.#states.get(form, words)
   }
@@ -85,15 +83,18 @@ export class FormTable implements IndexedVisitedSet {
     return this
   }
 
-  /** Packs the form of a state, whose values may be new: no state that was met needs to have them. */
+  /**
+   * Packs the canonical form of a state into `#form`. The form may contain values that no visited state has, so its layout can need
+   * widening.
+   */
   #pack(words: Int32Array): void {
-    // Whoever has not found a state often puts it next.
+    // A failed `find` is usually followed by a `put` of the same state.
     if (this.#isPacked(words)) return
     this.layout.unpack(words, this.#values)
     let form = this.#forms.formOf(this.#values)
     this.#alike = this.#forms.size
     if (!this.#known.layout.holds(form)) {
-      // Widening may make other forms in its place.
+      // Widening may canonicalize other states, which overwrites the buffer.
       form = form.slice()
       this.#known.widen()
       this.#form = new Int32Array(this.#known.layout.words)

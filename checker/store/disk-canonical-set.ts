@@ -1,4 +1,6 @@
-/** A table of forms whose states are kept elsewhere, such as on a disk. The forms are not kept at all: where one is needed, it is made anew from its state. */
+/**
+ * A `CanonicalSet` whose representatives are in a `ExternalStateLog`. Canonical forms are not stored; they are recomputed from the representatives.
+ */
 import { type Forms, FormTable } from './canonical-set.ts'
 import { KeptTable, type StateStore } from './disk-set.ts'
 import type { KeptIndex } from './fingerprint-index.ts'
@@ -11,11 +13,11 @@ export class KeptFormTable extends FormTable {
   readonly #states: KeptList
   readonly #known: KeptTable
 
-  /** Has the states that the store has. */
+  /** Starts with the states that are already in the log. */
   constructor(forms: Forms, layout: StateLayout, store: StateStore, reserve: (bytes: number) => void, before: KeptIndex | null) {
     const states = new KeptList(layout, store)
     const stored = new StoredForms(forms, states, store)
-    // First, since forms may have values that no state has, and the layout needs room for these.
+    // This must come first: canonicalizing may intern new values, and the layout below needs bits for them.
     const represented = stored.represented()
     const known = new KeptTable(forms.layout.wider(), stored, reserve, before)
     super(forms, states, known)
@@ -28,14 +30,14 @@ export class KeptFormTable extends FormTable {
     return this.#known.index
   }
 
-  /** Has the latest states leave the memory. To be called where the parents of all states are known. */
+  /** Evicts the recent states to the log. Every state must have its parent by then. */
   flush(): void {
     this.#known.flush()
     this.#states.pages.forgetRecent()
   }
 }
 
-/** Whether states are kept elsewhere, and known without the compiled loop. */
+/** Whether this is one of the JavaScript sets that are backed by a `ExternalStateLog`. */
 export function isKept(table: VisitedSet): table is KeptTable | KeptFormTable {
   return table.isExternal && !table.isCompiled
 }
@@ -73,7 +75,7 @@ class KeptList implements StateList {
   }
 }
 
-/** The forms of the states of a store. */
+/** Presents a log of states as a log of their canonical forms. */
 class StoredForms implements StateStore {
   readonly #forms: Forms
   readonly #states: StateList
@@ -103,7 +105,7 @@ class StoredForms implements StateStore {
     return count
   }
 
-  /** For how many states they stand. */
+  /** Returns the total class size of all logged states. */
   represented(): number {
     let states = 0
     this.#each(0, this.size, () => {

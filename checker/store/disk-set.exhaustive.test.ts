@@ -5,7 +5,7 @@ import { setForTest } from '../testing/settings.ts'
 import { tuning } from '../wasm/tuning.ts'
 import { paging } from './page-cache.ts'
 
-/** No part of its states comes again in others, and they get wider as the search goes on. */
+/** A model that defeats tree compression, and whose states widen during the search. */
 const mirrored = (copies: number, most: number) =>
   defineModel({
     name: 'mirrored',
@@ -27,29 +27,29 @@ it.each([
   ['narrow', 0],
   ['wide', 3],
   ['too wide for the compiled loop', 7],
-])('states on a disk that are %s take at most 8 bytes each', (_, copies) => {
+])('uses at most 8 bytes of memory per spilled state when states are %s', (_, copies) => {
   const { verdict, distinct, generated, bytesPerState } = check(mirrored(copies, 38), { journal: new KeptSearch(true) })
   expect([verdict, distinct, generated]).toEqual(['holds', 38 ** 4, 4 * 38 ** 4 + 1])
   expect(bytesPerState).toBeLessThanOrEqual(8)
 })
 
-it('a search of such states goes on to the same counts and the same trace', () => {
+it('a resumed search of wide states returns the same counts and trace', () => {
   const model = mirrored(7, 24)
   expect(foundIn(checkInParts(model, {}, [30_000, 200_000], true))).toEqual(foundIn(check(model)))
 })
 
-it('states that threads have shared leave the memory once they take too much of it', () => {
+it('a parallel search spills to disk when it outgrows the shared memory', () => {
   setForTest(tuning, { threadsMax: 2, sharedBytesMax: 2 ** 23 })
   const model = mirrored(0, 38)
   const alone = foundIn(check(model))
   const shared = check(model, { workers: 2, journal: new KeptSearch(true) })
   expect(foundIn(shared)).toEqual({ ...alone, workers: 2 })
   expect(shared.bytesPerState).toBeLessThanOrEqual(8)
-  // Ended once before they leave, and once after.
+  // Interrupt once before the spill and once after it.
   expect(foundIn(checkInParts(model, { workers: 2 }, [200_000, 900_000], true))).toEqual(alone)
 })
 
-it('orbits of more processes than the compiled loop can exchange take at most 8 bytes each', () => {
+it('uses at most 8 bytes per orbit when there are too many processes for WebAssembly', () => {
   setForTest(tuning, { windowStates: 2 ** 10 })
   setForTest(paging, { pages: 64 })
   const model = defineModel({

@@ -1,15 +1,15 @@
-/** The states of a search that are kept elsewhere, such as on a disk, where the compiled loop takes no part. */
+/** The JavaScript visited set for states on disk: a fingerprint index in memory over an append-only log. */
 import { KeptIndex } from './fingerprint-index.ts'
 import type { StateLayout } from './layout.ts'
 import { copyStates, type IndexedVisitedSet } from './visited-set.ts'
 
-/** Where the states are. */
+/** An append-only log of a search's states, in ID order. */
 export interface StateStore {
-  /** How many states it has. */
+  /** The number of states written so far. */
   readonly size: number
-  /** Adds all states that are new since the last time. */
+  /** Appends all states discovered since the last flush. */
   flush(): void
-  /** Reads states from this one on, packed as the layout says, and as many as `to` has room for or fewer. Returns how many. */
+  /** Reads consecutive states into `to`, packed with `layout`. Returns their number, which may be less than fits. */
   read(from: number, layout: StateLayout, to: Int32Array): number
 }
 
@@ -23,7 +23,7 @@ export class KeptTable implements IndexedVisitedSet {
   readonly #store: StateStore
   readonly #reserve: (bytes: number) => void
 
-  /** Has the states that the store has. */
+  /** Starts with the states that are already in the log. Reuses the memory of `recycled`. */
   constructor(layout: StateLayout, store: StateStore, reserve: (bytes: number) => void, before: KeptIndex | null) {
     this.layout = layout
     this.#store = store
@@ -63,17 +63,17 @@ export class KeptTable implements IndexedVisitedSet {
     return this
   }
 
-  /** Has the latest states leave the memory. To be called where the parents of all states are known. */
+  /** Evicts the recent states to the log. Every state must have its parent by then. */
   flush(): void {
     this.#store.flush()
     this.index.states.forgetRecent()
   }
 }
 
-/** Pieces of bytes that are kept elsewhere: first in, first out. */
+/** A FIFO queue of byte chunks in external storage. */
 export interface ByteQueue {
   push(piece: Uint8Array): void
-  /** Takes the first piece, and writes it to the start of `to`. Returns its length. */
+  /** Moves the oldest chunk to the start of `to`, and returns its length. */
   shift(to: Uint8Array): number
   clear(): void
 }

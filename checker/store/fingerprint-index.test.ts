@@ -10,14 +10,14 @@ afterEach(() => {
   vi.mocked(hashPair).mockReset()
 })
 
-/** Puts random states into an index and into a map. Returns the index, and how often the two differed. */
+/** Inserts random states into an index and a Map. Returns the index and the number of disagreements. */
 function filled(words: number, values: number, count: number, pages = 4): { index: KeptIndex; wrong: number } {
   setForTest(paging, { states: 8, pages })
   const random = seeded(words)
   const all: number[] = []
   const numbers = new Map<string, number>()
   let stored = 0
-  // As a store does at the end of a block, it reads fewer than it is asked for.
+  // Returns short reads, as a real log does at the end of a block.
   const read = (from: number, to: Int32Array): number => {
     const some = Math.min(to.length / words, 1 + random(500), stored - from)
     if (some <= 0) throw new Error(`state ${from} is not stored`)
@@ -50,13 +50,13 @@ function filled(words: number, values: number, count: number, pages = 4): { inde
 it.each([
   [2, 300, 4],
   [7, 5, 2 ** 16],
-])('an index numbers states of %i words as a map does, while it grows', (words, values, pages) => {
+])('assigns the same IDs as a Map to states of %i words while it grows', (words, values, pages) => {
   const { index, wrong } = filled(words, values, 70_000, pages)
   expect(wrong).toBe(0)
   expect(index.size).toBeGreaterThan(40_000)
 })
 
-it('it tells states apart whose hashes are the same', () => {
+it('distinguishes states whose hashes collide', () => {
   vi.mocked(hashPair).mockImplementation((left) => -1 - (left & 3))
   const { index, wrong } = filled(3, 8, 2000)
   expect(wrong).toBe(0)

@@ -1,24 +1,26 @@
 /**
- * An index of states that are kept elsewhere, such as on a disk, with 6 to 7.5 bytes for each however wide they are. An entry has the number of a state
- * and some bits of its hash. Exact: where these are the same, the state itself is read and compared.
+ * A linear-probing hash index over states in external storage. It takes 6 to 7.5 bytes per state, however wide the states are. An entry
+ * holds a state ID and a fingerprint. The index is exact, because a matching fingerprint is confirmed against the stored state.
  *
- * Few reads reach the disk. Neighbours in a breadth-first search have successors that are neighbours, too, so one page of states answers many lookups.
+ * Few confirmations reach the disk: states that are adjacent in BFS order have adjacent successors, so one cached page serves many lookups.
  */
 import { hashPair } from '../../core/pair-table.ts'
 import { KeptPages, type ReadStates } from './page-cache.ts'
 
-/** No search can have more states, as parents are numbers with a sign. */
+/** Parent IDs are signed 32-bit integers, which limits every search. */
 export const statesMax: number = 2 ** 31 - 1
 
-/** A byte of the hash, and a word with the number plus 1 below and more of the hash above. */
+/**
+ * A 32-bit word with ID + 1 in its low bits and fingerprint bits above, then one more fingerprint byte. A zero word marks an empty entry.
+ */
 const entryBytes = 5
-/** The index is made of parts, so that it grows without a copy of it beside it. */
+/** The table is split into segments, so that growing it needs no second copy. */
 const partBits = 15
 const partEntries = 2 ** partBits
 const loadMax = 0.85
-/** All states are read again each time. */
+/** The growth factor. Each resize reads all states again. */
 const growth = 1.25
-/** So many states are entered at a time, so that the processor fetches their entries together. */
+/** States are hashed in batches of this size, so that the CPU overlaps their cache misses. */
 const batchStates = 256
 const batch = { parts: new Int32Array(batchStates), entries: new Int32Array(batchStates), tags: new Int32Array(batchStates) }
 
@@ -28,18 +30,19 @@ export class KeptIndex {
   readonly #reserve: (bytes: number) => void
   readonly #parts: DataView[]
   #room = 0
-  /** The bits of an entry's word that have the number. */
+  /** Selects the ID bits of an entry's word. */
   #mask = 0
-  /** Of the state that was hashed last: its part, the entry there at which its search is, and its tag. */
+  /** The segment, probe position and fingerprint of the state that was hashed last. */
   #part = 0
   #entry = 0
   #tag = 0
-  /** Without a use, the loads that only fetch could be left out. */
+  /** Receives the prefetch loads, so that the compiler cannot eliminate them. */
   fetched = 0
 
   /**
-   * @param size how many states can be read
-   * @param before whose memory is used again. It can only be asked for its `states` from then on, so no more is asked for: all of its states have room.
+   * @param size the number of states that `read` can supply
+   * @param recycled an index whose memory is taken over. Afterwards only its `states` remain usable. Its capacity suffices for those
+   * states, so no headroom is requested and construction cannot run out of memory.
    */
   constructor(words: number, size: number, read: ReadStates, reserve: (bytes: number) => void, before: KeptIndex | null) {
     this.states = new KeptPages(words, size, read)
@@ -57,7 +60,7 @@ export class KeptIndex {
     return this.#parts.length * partEntries * entryBytes
   }
 
-  /** The number of the state whose words begin at this place, or -1. */
+  /** Returns the ID of the state at offset `at` of `words`, or -1 if it is absent. */
   find(words: Int32Array, at: number): number {
     this.#hash(words, at)
     const part = this.#parts[this.#part] as DataView
@@ -74,7 +77,7 @@ export class KeptIndex {
     }
   }
 
-  /** The same for a state that is known from now on. It is new iff `size` has grown. */
+  /** Returns the ID of the state at offset `at`, adding it if it is absent. */
   put(words: Int32Array, at: number): number {
     const known = this.find(words, at)
     if (known >= 0) return known
@@ -87,13 +90,13 @@ export class KeptIndex {
     return id
   }
 
-  /** Reads the entries of some states, which stand so many words apart, so that the processor fetches them at the same time. */
+  /** Prefetches the entries of `count` states that are `stride` words apart. */
   fetch(words: Int32Array, from: number, count: number, apart: number): void {
     for (let done = 0; done < count; done += batchStates)
       this.#prepare(words, from + done * apart, Math.min(batchStates, count - done), apart)
   }
 
-  /** Makes room for so many states, if there is less. */
+  /** Ensures capacity for this many states in total. */
   makeRoom(states: number): void {
     if (states > this.#room) this.#indexAll(states > statesMax ? Number.POSITIVE_INFINITY : Math.max(states, growth * this.size))
   }
@@ -113,7 +116,7 @@ export class KeptIndex {
     this.#tag = hashPair(second, first)
   }
 
-  /** Hashes a batch of states, and fetches their entries. */
+  /** Hashes a batch of states into `batch` and prefetches their entries. */
   #prepare(words: Int32Array, from: number, count: number, apart: number): void {
     for (let i = 0; i < count; i++) {
       this.#hash(words, from + i * apart)
@@ -132,7 +135,7 @@ export class KeptIndex {
     part.setUint8(entryBytes * entry + 4, tag)
   }
 
-  /** With room for so many states at least. Where there is no memory for that, all stays as it was. */
+  /** Rebuilds the table with at least this capacity. If the memory limit forbids that, throws and leaves the index unchanged. */
   #indexAll(states: number): void {
     const parts = Math.max(1, this.#parts.length, Math.ceil(states / loadMax / partEntries))
     if (parts > this.#parts.length) this.#reserve(parts * partEntries * entryBytes - this.bytes)
@@ -143,7 +146,7 @@ export class KeptIndex {
     this.states.readAll((some, first, count) => this.#enter(some, first, count))
   }
 
-  /** Enters states that are all different, the first of which has this number. */
+  /** Inserts distinct states with consecutive IDs, without looking for duplicates. */
   #enter(states: Int32Array, first: number, count: number): void {
     for (let done = 0; done < count; done += batchStates) {
       const some = Math.min(batchStates, count - done)

@@ -1,16 +1,16 @@
-/** Where the value of each slot stands in a packed state: in which 32-bit word, and in which of its bits. */
+/** The bit layout of a packed state. Each slot holds a value ID, in a field that lies within one 32-bit word. */
 
 import { sortBy } from '../../core/collections.ts'
 
-/** The most spare bits for families of few values, and of many. */
+/** The maximum spare bits per slot, for families with at most `few` values and for larger ones. */
 const spare = { few: 2, many: 8 }
 const few = 16
 
-/** What the widths of slots depend on. */
+/** Determines the width of each slot. All slots of a family share their value IDs and their width. */
 export interface Widths {
-  /** Per slot: which family's width applies. */
+  /** The family of each slot. */
   readonly familyOf: readonly number[]
-  /** Distinct values per family so far. */
+  /** Returns the current number of distinct values per family. */
   readonly sizes: () => readonly number[]
 }
 
@@ -21,15 +21,15 @@ export class StateLayout {
   readonly wordOf: Int32Array
   readonly shiftOf: Int32Array
   readonly maskOf: Int32Array
-  /** The same side by side: word, shift and mask of each slot in turn. */
+  /** The word, shift and mask of each slot, interleaved for locality. */
   readonly #fields: Int32Array
   readonly #widths: Widths
-  /** By family. */
+  /** The bits per slot, for each family. */
   readonly bits: readonly number[]
 
   /**
-   * With room for more values than there are so far, as far as this takes no more words.
-   * @param bits the bits of each family, for states that were packed before
+   * Creates a layout for the current values, with as many spare bits as fit without another word.
+   * @param bits exact widths to use instead, for states that are already packed
    */
   constructor(widths: Widths, bits?: readonly number[]) {
     const { familyOf } = widths
@@ -50,7 +50,7 @@ export class StateLayout {
     return this.#widths.sizes().every((size, family) => leastBits(size) <= (this.bits[family] ?? 0))
   }
 
-  /** Whether the values of one state do. */
+  /** Whether every value ID of this state fits its field. */
   holds(values: Int32Array): boolean {
     const { maskOf } = this
     let beyond = 0
@@ -58,12 +58,12 @@ export class StateLayout {
     return beyond === 0
   }
 
-  /** The layout that the values need now. */
+  /** Returns a new layout that fits the current values. */
   wider(): StateLayout {
     return new StateLayout(this.#widths)
   }
 
-  /** The same with little room for values to come: where it costs next to nothing. */
+  /** Returns a layout for the current values with at most one spare bit per slot, and only where that is cheap. */
   tight(): StateLayout {
     const { familyOf, sizes } = this.#widths
     const isAlone = (family: number): boolean => familyOf.indexOf(family) === familyOf.lastIndexOf(family)
@@ -71,14 +71,14 @@ export class StateLayout {
     return new StateLayout(this.#widths, bits)
   }
 
-  /** The layout of states that were packed with so many bits for each family. */
+  /** Returns a layout with exactly these widths per family. */
   withBits(bits: readonly number[]): StateLayout {
     return new StateLayout(this.#widths, bits)
   }
 
   pack(values: ArrayLike<number>, words: Int32Array): void {
     const { wordOf, shiftOf } = this
-    // Not `fill`, whose call costs more than clearing a few words.
+    // For a few words, a loop is faster than calling `fill`.
     for (let word = 0; word < words.length; word++) words[word] = 0
     for (let slot = 0; slot < values.length; slot++) {
       const word = wordOf[slot] as number
@@ -86,7 +86,7 @@ export class StateLayout {
     }
   }
 
-  /** Reads the values of the state whose words start at `from`. */
+  /** Unpacks the state at offset `from` of `words`. */
   unpack(words: Int32Array, values: Int32Array, from = 0): void {
     const fields = this.#fields
     for (let slot = 0, at = 0; slot < values.length; slot++, at += 3) {
@@ -99,7 +99,7 @@ function leastBits(size: number): number {
   return size <= 1 ? 0 : 32 - Math.clz32(size - 1)
 }
 
-/** Adds bits for values to come, one at a time and families of many values first, as long as states fit into as many words. */
+/** Distributes spare bits round-robin, largest families first, while `fits` accepts the result. */
 function withSpare(least: readonly number[], sizes: readonly number[], fits: (bits: readonly number[]) => boolean): readonly number[] {
   const families = sortBy([...sizes.keys()], (family) => -(sizes[family] as number))
   let bits = least

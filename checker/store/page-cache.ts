@@ -1,27 +1,27 @@
-/** States that are kept elsewhere, such as on a disk, by their numbers. In memory are the latest, and a cache of pages of the others. */
+/** Reads externally stored states by ID through a direct-mapped page cache, and buffers the states that are not written yet. */
 import { clamp } from '../../core/collections.ts'
 import { extended } from '../../core/growing-array.ts'
 
-/** Reads states from this one on, as many as `to` has room for or fewer. Returns how many. */
+/** Reads consecutive states into `to`. Returns their number, which may be less than fits. */
 export type ReadStates = (from: number, to: Int32Array) => number
 
-/** The most states and words of a page, and the pages of the cache: powers of two. Tests change these. */
+/** The maximum states and words per page, and the number of cached pages. All are powers of two. Tests override them. */
 export const paging: { states: number; words: number; pages: number } = { states: 256, words: 2048, pages: 1024 }
 
 export class KeptPages {
   size: number
   readonly #words: number
   readonly #read: ReadStates
-  /** The states from `#first` on, which cannot be read yet. */
+  /** The states from ID `#firstRecent` on, which are not in external storage yet. */
   #recent: Int32Array
   #first: number
-  /** The bits of a number that tell a state from the others of its page. */
+  /** log2 of the number of states per page. */
   readonly #stateBits: number
-  /** Which page is in each place of the cache, and their states. */
+  /** The page in each cache slot, or -1. `#cached` holds their contents. */
   readonly #pages = new Int32Array(paging.pages).fill(-1)
   readonly #cached: Int32Array
 
-  /** @param size how many states can be read */
+  /** @param size the number of states that `read` can supply */
   constructor(words: number, size: number, read: ReadStates) {
     this.size = size
     this.#words = words
@@ -32,12 +32,12 @@ export class KeptPages {
     this.#cached = new Int32Array((words * this.#pages.length) << this.#stateBits)
   }
 
-  /** How many states it holds itself. */
+  /** The number of buffered states. */
   get recent(): number {
     return this.size - this.#first
   }
 
-  /** Adds the state whose words begin at this place. Returns its number. */
+  /** Appends the state at offset `at` of `words`, and returns its ID. */
   add(words: Int32Array, at: number): number {
     const to = this.recent * this.#words
     if (to === this.#recent.length) this.#recent = extended(this.#recent, 2 * to)
@@ -51,12 +51,12 @@ export class KeptPages {
     for (let word = 0; word < this.#words; word++) to[at + word] = from[start + word] as number
   }
 
-  /** Writes as many states as `to` has room for. */
+  /** Fills `to` with consecutive states. */
   copy(from: number, to: Int32Array): void {
     for (let at = 0; at < to.length; at += this.#words) this.get(from++, to, at)
   }
 
-  /** Whether a state has the words that begin at this place. */
+  /** Whether the state with this ID equals the one at offset `at` of `words`. */
   is(id: number, words: Int32Array, at: number): boolean {
     const from = id >= this.#first ? this.#recent : this.#cached
     const start = this.#placeOf(id)
@@ -64,7 +64,7 @@ export class KeptPages {
     return true
   }
 
-  /** Reads all states, past the cache. `take` is given some at a time, and the number of the first of these. */
+  /** Passes all states to `visit` in batches, bypassing the cache. */
   readAll(take: (states: Int32Array, first: number, count: number) => void): void {
     const some = new Int32Array((64 * this.#words) << this.#stateBits)
     for (let done = 0; done < this.#first; ) {
@@ -75,14 +75,14 @@ export class KeptPages {
     take(this.#recent, this.#first, this.recent)
   }
 
-  /** To be called when all states can be read. */
+  /** Drops the buffer. Call only after its states have been written to external storage. */
   forgetRecent(): void {
-    // That page was read without them.
+    // The last page may have been cached while it was incomplete.
     this.#pages[(this.#first >>> this.#stateBits) % this.#pages.length] = -1
     this.#first = this.size
   }
 
-  /** Where a state is among the recent ones, or in the cache. */
+  /** Returns the offset of a state in `#recent` or `#cached`, loading its page on a cache miss. */
   #placeOf(id: number): number {
     if (id >= this.#first) return (id - this.#first) * this.#words
     const page = id >>> this.#stateBits

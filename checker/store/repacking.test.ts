@@ -5,7 +5,7 @@ import { Repacking } from './repacking.ts'
 
 const families = fc.array(fc.tuple(fc.nat(14), fc.nat(14), fc.integer({ min: 1, max: 4 })), { minLength: 1, maxLength: 6 })
 
-it('repacks states as if their values were packed anew', () => {
+it('produces the same words as packing the values with the new layout', () => {
   fc.assert(
     fc.property(families, fc.array(fc.nat(), { minLength: 1, maxLength: 20 }), (bits, seeds) => {
       const familyOf = bits.flatMap(([, , slots], family) => new Array<number>(slots).fill(family))

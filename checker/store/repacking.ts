@@ -1,8 +1,8 @@
-/** Turns states as one layout has packed them into those of another, without looking at each slot: most of these move together. */
+/** Converts packed states from one layout to another. Slots with the same source word, target word and shift move in one operation. */
 import type { StateLayout } from './layout.ts'
 
 export class Repacking {
-  /** Some bits of a word that move together: the word, which bits, the word they move to, and how far up. */
+  /** Each move takes the bits `mask` of word `from`, and shifts them left by `up` (right if negative) into word `to`. */
   readonly #moves: readonly { readonly from: number; mask: number; readonly to: number; readonly up: number }[]
   readonly #words: readonly [from: number, to: number]
 
@@ -20,7 +20,7 @@ export class Repacking {
     this.#words = [before.words, after.words]
   }
 
-  /** Repacks all states of an array. */
+  /** Converts all states in `states`, and writes them to `to`. */
   repack(states: Int32Array, to: Int32Array): void {
     const [before, after] = this.#words
     to.fill(0, 0, (states.length / before) * after)

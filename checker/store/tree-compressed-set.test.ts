@@ -6,7 +6,7 @@ import { StateTable } from './tree-compressed-set.ts'
 
 const unlimited = (): void => {}
 
-/** A table over value ids, as the engine uses it, beside a Map that does the same. */
+/** Drives a set with value IDs, as the engine does, and compares it with a Map. */
 class Checked {
   readonly sizes: number[]
   readonly table: StateTable
@@ -52,8 +52,8 @@ class Checked {
   }
 }
 
-describe('a state table', () => {
-  it('numbers states as a Map does while values outgrow their bits', () => {
+describe('the tree-compressed set', () => {
+  it('assigns the same IDs as a Map while values outgrow their bits', () => {
     const shape = fc.array(fc.nat({ max: 3 }), { minLength: 1, maxLength: 40 })
     const value = fc.oneof(
       { weight: 6, arbitrary: fc.nat({ max: 3 }) },
@@ -78,7 +78,7 @@ describe('a state table', () => {
     )
   })
 
-  it.each([1, 2, 3, 5, 9])('keeps states of %i full words apart', (words) => {
+  it.each([1, 2, 3, 5, 9])('distinguishes states of %i full words', (words) => {
     // Values of 15 bits with one to spare fill half a word each; a change in any slot is another state.
     const slots = 2 * words
     const checked = new Checked(
@@ -94,7 +94,7 @@ describe('a state table', () => {
     checked.expectAll()
   })
 
-  it('keeps the numbers of many states through each widening, from one word to nine', () => {
+  it('preserves IDs while widening to nine words', () => {
     const checked = new Checked(
       Array.from({ length: 12 }, (_, slot) => slot),
       12,
@@ -130,7 +130,7 @@ describe('a state table', () => {
     }
   })
 
-  it('takes at most 24 bytes a state, where states are many', () => {
+  it('uses less than 24 bytes per state for 50,000 states', () => {
     const checked = new Checked([0, 1, 2], 3)
     for (let i = 0; i < 50_000; i++) checked.put([i % 100, Math.floor(i / 100), i % 3])
     expect(checked.table.bytes / 50_000).toBeLessThan(24)

@@ -1,16 +1,15 @@
 /**
- * The visited set, which is also the queue: every distinct state once, numbered in order of discovery, about 8 bytes each.
+ * The default visited set: exact, in memory, and about 8 bytes per state.
  *
- * The words of packed states are folded pairwise through tables of (left, right) -> number, whose root numbers the states. Exact: nothing is
- * hashed away. This is the tree compression of Laarman, van de Pol & Weber (SPIN 2011), with packed leaves: most models
- * need two or three words, so a transition costs one or two table probes instead of one per level over all slots. When a
- * family outgrows its bits, all states are packed anew under their old numbers.
+ * The words of a packed state are folded pairwise through tables that map (left, right) to an ID, and the root table assigns the state's
+ * ID. This is the tree compression of Laarman, van de Pol & Weber (SPIN 2011), with packed leaves: most models need two or three words, so
+ * a transition costs one or two table probes instead of one per tree node over all slots.
  */
 import { PairTable } from '../../core/pair-table.ts'
 import type { StateLayout } from './layout.ts'
 import type { IndexedVisitedSet } from './visited-set.ts'
 
-/** Pairs that a new table has room for. */
+/** The initial capacity of a pair table. */
 const smallest = 64
 
 export class StateTable implements IndexedVisitedSet {
@@ -89,7 +88,7 @@ export class StateTable implements IndexedVisitedSet {
     for (let i = 0; i < length; i++) words[i] = this.#fold[length + i] as number
   }
 
-  /** Not `set`, whose call costs more than copying a few words. */
+  /** Copies the words to the leaves of the tree. For a few words, a loop is faster than calling `set`. */
   #leaves(words: Int32Array): Int32Array {
     const fold = this.#fold
     for (let word = 0; word < words.length; word++) fold[words.length + word] = words[word] as number
@@ -100,7 +99,7 @@ export class StateTable implements IndexedVisitedSet {
     return this.#tables[1] as PairTable
   }
 
-  /** A heap-shaped tree: nodes 1 to words - 1 are tables, the next `words` numbers are the words themselves. */
+  /** The tree has heap order: nodes 1 to words - 1 are pair tables, and the next `words` nodes are the leaves. */
   #emptyTables(capacity: number): PairTable[] {
     return Array.from({ length: this.layout.words }, (_, node) => new PairTable(node === 1 ? capacity : smallest, this.#reserve))
   }

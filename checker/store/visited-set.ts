@@ -20,7 +20,7 @@ export interface VisitedSet {
   readonly memoBytes: number
   /** Whether this is an `IndexedVisitedSet`. */
   readonly isIndexed: boolean
-  /** Whether older states reside in a `StateStore`, not in the set itself. */
+  /** Whether older states reside in a `ExternalStateLog`, not in the set itself. */
   readonly isExternal: boolean
   /** Whether the WebAssembly loop can expand the states. */
   readonly isCompiled: boolean

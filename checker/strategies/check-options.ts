@@ -15,30 +15,32 @@ export interface CheckOptions extends ProgramOptions {
   readonly walks?: number
   /** PCT's bug depth d: how many ordering constraints a bug may need; 3 by default. */
   readonly bugDepth?: number
-  /** Limits. Reaching one makes the verdict `inconclusive`, unless a violation was found. */
+  /**
+   * The maximum number of distinct states. Reaching this or any other limit makes the verdict `inconclusive`, unless a violation was found.
+   */
   readonly maxStates?: number
-  /** In steps from an initial state. Walks end there: 100 by default for them, unlimited for the others. */
+  /** The maximum number of steps from an initial state; 100 by default for walks, and unlimited for BFS and DFS. */
   readonly maxDepth?: number
   readonly timeMs?: number
   readonly memoryBytes?: number
   /** How many distinct counterexamples to collect before stopping; 1 by default. */
   readonly maxViolations?: number
-  /** Looks for a state that satisfies this `sometimes` property, and for nothing else; ends with the first one. */
+  /** Searches only for a state that satisfies this `sometimes` property, and stops at the first one. */
   readonly witness?: string
   /**
-   * Whether one state is explored for all that differ only in processes that the model says may be exchanged. By default, it is where a model asks
-   * for it, as a TLA+ specification does by SYMMETRY, and where that is possible.
+   * Whether to explore only one state per orbit of the model's `symmetry`. By default, this happens if the model requests it, as a TLA+
+   * configuration does with SYMMETRY, and the other options allow it.
    */
   readonly symmetry?: boolean
-  /** How many threads may explore together; 1 by default. What is found is the same for any number. */
+  /** The maximum number of threads; 1 by default. The result does not depend on it. */
   readonly workers?: number
   /** Whether each function of the model runs twice on a new input, to catch impure ones; true by default. */
   readonly checkPurity?: boolean
-  /** Whether outcomes of the model's functions are remembered; true by default. For measurements. */
+  /** Whether to cache the results of the model's functions; true by default. Turn it off only for measurements. */
   readonly memoize?: boolean
   /** Saves checkpoints of a breadth-first search, so that it can be resumed. */
   readonly journal?: Journal
-  /** Walks that other threads have taken already. */
+  /** Batches of walks that other threads have completed. */
   readonly walked?: SharedWalks
   /** Ends the check at the next progress report, as a limit does. */
   readonly signal?: Pick<AbortSignal, 'aborted'>

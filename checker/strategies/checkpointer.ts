@@ -1,7 +1,4 @@
-/**
- * What a breadth-first search needs to be gone on with in another process: its states as they were found, level by level, and what it had come to
- * at the end of a level. Where this is kept is up to whoever gives the search a journal. Where the states can be read back, they need not stay in memory.
- */
+/** Saves a breadth-first search to a `Journal` between levels, and restores it, possibly in another process. */
 
 import { isOutOfMemory } from '../../core/budget.ts'
 import { clock } from '../../core/clock.ts'
@@ -12,15 +9,14 @@ import type { Found } from '../search/findings.ts'
 import type { PerState, Search } from '../search/search.ts'
 import { StateBlocks } from './state-blocks.ts'
 
-/** Tests set this to 0, to have each level saved. */
+/** The minimum time between checkpoints. Tests set it to 0 to save every level. */
 export const saving: { everyMs: number } = { everyMs: 2000 }
 
-/** Writes a search into its journal, and reads it back. */
 export class JournalRecorder {
   readonly states: StateBlocks
   readonly #search: Search
   readonly #journal: Journal
-  /** When it was saved last. A search that begins is saved at once, so that there is something to go on with. */
+  /** The time of the last checkpoint. Its initial value makes a new search save at once, so that it can always be resumed. */
   #last: number = Number.NEGATIVE_INFINITY
 
   constructor(search: Search, journal: Journal, parents: PerState) {
@@ -33,7 +29,10 @@ export class JournalRecorder {
     return clock.now() - this.#last >= saving.everyMs
   }
 
-  /** Brings a search that has not begun to where the journal ends. `leave` has the states stay there, and says whether that is possible. */
+  /**
+   * Restores a search that has not started.
+   * @param trySpill returns true if it has arranged for the states to stay in the journal
+   */
   restore({ checkpoint, states }: NonNullable<Journal['saved']>, leave: () => boolean): void {
     try {
       this.states.restore(states, leave)
@@ -82,10 +81,10 @@ function restoreCounts(search: Search, checkpoint: Checkpoint): void {
   space.enabled.set(checkpoint.enabled)
   space.taken.set(checkpoint.taken)
   for (const action of checkpoint.effective) machine.successors.entries.effective.add(action)
-  // Liveness is decided by all of them.
+  // Liveness needs every fairness unit, including those that occurred only before the checkpoint.
   for (const { action, args } of checkpoint.fairSteps) machine.actions.unitOf(action, args)
   findings.statesThen = checkpoint.findings.statesThen
-  // Those that found no room among the violations find none now.
+  // Findings that did not fit into `violations` before are rejected again, and only end up in `first`.
   for (const saved of [...checkpoint.findings.violations, ...checkpoint.findings.first]) findings.add(found(search, saved))
   machine.memo.runs = checkpoint.modelRuns
 }
@@ -96,7 +95,7 @@ function found({ space }: Search, { nth, ...saved }: SavedFound): Found {
   return { ...saved, place: { state, instance: stepsOf(space, state)[nth] as number } }
 }
 
-/** The instances of all steps from a state, in the model's order. */
+/** Returns the action instances of all transitions from a state, in the model's order. */
 function stepsOf(space: Space, state: number): Int32Array {
   space.load(state)
   return space.instances.subarray(0, space.revisit())

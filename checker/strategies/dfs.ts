@@ -1,6 +1,6 @@
 /**
- * Depth-first search: all states, newest first. Finds deep violations early; its counterexamples are long. With a depth
- * limit, a state that is reached again by a shorter path is expanded again, so that everything within the limit is seen.
+ * Depth-first search. It finds deep violations early, but its counterexamples are long. With a depth limit, a state is expanded again when
+ * a shorter path reaches it, so that every state within the limit is visited.
  */
 import { isOutOfMemory } from '../../core/budget.ts'
 import type { Limit } from '../search/result.ts'
@@ -78,7 +78,7 @@ export function* dfs(search: Search): SearchRun {
     if (!isOutOfMemory(error)) throw error
     limit = 'memory'
   }
-  // Whatever has kept a depth beyond the limit was never expanded.
+  // A state whose final depth exceeds the limit was never expanded.
   if (bounded && !findings.enough)
     for (let state = 0; state < table.size; state++) if (depths.get(state) > limits.maxDepth) limit ??= 'depth'
   const parentBytes = parents.bytes + depths.bytes + stack.bytes

@@ -28,7 +28,7 @@ function graph(edges: Edges, bad: readonly number[] = []): Model {
   })
 }
 
-/** Distance from 0 per node that can be reached. */
+/** Returns the distance from node 0 to each reachable node. */
 function distances(edges: Edges): Map<number, number> {
   const found = new Map([[0, 0]])
   for (const [at, distance] of found) for (const [from, to] of edges) if (from === at && !found.has(to)) found.set(to, distance + 1)
@@ -41,7 +41,7 @@ const bad = fc.uniqueArray(fc.integer({ min: 1, max: nodes - 1 }), { maxLength: 
 const collect = { maxViolations: Number.POSITIVE_INFINITY }
 
 describe('breadth-first search', () => {
-  it('finds every node at its distance, by shortest traces', () => {
+  it('finds every node at its distance, with shortest traces', () => {
     fc.assert(
       fc.property(edges, bad, (all, wrong) => {
         const model = graph(all, wrong)
@@ -61,14 +61,14 @@ describe('breadth-first search', () => {
     )
   })
 
-  it('stops at the first violation, having seen no level beyond', () => {
+  it('stops at the first violation without exploring deeper levels', () => {
     const line: Edges = Array.from({ length: 50 }, (_, i) => [i, i + 1])
     expect(check(graph(line, [3, 4]))).toMatchObject({ verdict: 'violated', depth: 4, distinct: 4 })
   })
 })
 
 describe('depth-first search', () => {
-  it('finds the same nodes, and its traces replay', () => {
+  it('finds the same nodes as BFS, with traces that replay', () => {
     fc.assert(
       fc.property(edges, bad, (all, wrong) => {
         const model = graph(all, wrong)
@@ -89,7 +89,7 @@ describe('depth-first search', () => {
     )
   })
 
-  it('with a bound sees exactly what is within it, and says whether something was left out', () => {
+  it('visits exactly the nodes within maxDepth, and reports the limit if others exist', () => {
     fc.assert(
       fc.property(edges, bad, fc.integer({ min: 0, max: 6 }), (all, wrong, maxDepth) => {
         const model = graph(all, wrong)
@@ -113,7 +113,7 @@ describe('depth-first search', () => {
     )
   })
 
-  it('with a bound counts each state without successors once', () => {
+  it('counts each terminal state once under maxDepth', () => {
     // 5 is reached by the long way first (newest first), and again by the short one.
     const all: Edges = [
       [0, 1],
@@ -132,7 +132,7 @@ describe('depth-first search', () => {
     expect(check(graph(tree, [2000]), { strategy: 'dfs' }).distinct).toBeLessThan(200)
   })
 
-  it('walks a path of 20,000 states without a stack of its own overflowing', () => {
+  it('follows a path of 20,000 states without overflowing the call stack', () => {
     const model = defineModel({
       name: 'line',
       about: '',

@@ -1,16 +1,18 @@
-/** Which slots still grow where a search ends at a limit: in a space without an end, those are why. */
+/** Finds slots whose values keep growing, the usual cause of an infinite state space. */
 import type { Json } from '../../core/json.ts'
 import type { Space } from '../engine/space.ts'
 
-/** Fewer values than these show nothing. */
+/** Families with fewer values are never reported. */
 const valuesMin = 8
 const samplesMax = 4000
 
-/** Slots or families that had larger values in the last fifth of the states than ever before, those with the most values first. */
+/**
+ * Returns the families whose largest value first appeared in the last fifth of the states, by sampling. Those with more values come first.
+ */
 export function growingSlots(space: Space): string[] {
   const { machine, table } = space
   const sizes = machine.values.sizes()
-  // Values are numbered as they appear.
+  // Value IDs follow first appearance, so the highest ID in the early states separates old values from new ones.
   const known = machine.values.families.map(() => 0)
   for (const state of samples(0, Math.floor(0.8 * table.size))) {
     const values = space.peek(state)
@@ -30,7 +32,10 @@ export function growingSlots(space: Space): string[] {
     .map(({ name }) => name)
 }
 
-/** Names them while a search runs. A look takes up to some 40 ms, so there are few, and none in a short search. */
+/**
+ * Caches `growingSlots` for progress reports. It takes up to about 40 ms, so it first runs after 10 seconds, and then each time the elapsed
+ * time doubles.
+ */
 export class GrowthWatch {
   readonly #space: Space
   #names: readonly string[] = []
@@ -54,7 +59,7 @@ function samples(from: number, to: number): number[] {
   return Array.from({ length: Math.ceil((to - from) / step) }, (_, i) => from + i * step)
 }
 
-/** How large a value is: numbers and lengths, added up. */
+/** Measures the size of a value as the sum of its numbers and lengths. */
 function extent(value: Json): number {
   if (typeof value === 'number') return Math.abs(value)
   if (typeof value === 'string') return value.length

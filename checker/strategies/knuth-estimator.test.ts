@@ -6,7 +6,7 @@ import { RandomPaths, sampling } from './knuth-estimator.ts'
 
 beforeEach(() => {
   let time = 0
-  // Progress is told of as often as can be.
+  // Makes every progress report due.
   vi.spyOn(clock, 'wall').mockImplementation(() => (time += 1000))
 })
 afterEach(() => {
@@ -40,14 +40,14 @@ function estimates(model: Model, options: CheckOptions): (number | null)[] {
   return [...new Set(total.mock.results.map(({ value }) => value))]
 }
 
-it('random paths foresee the states of a search within a factor of three', () => {
+it('estimates the number of states within a factor of three', () => {
   setForTest(sampling, always)
   const ratios = estimates(counters(5, 6), {}).flatMap((total) => (total === null ? [] : [total / 7 ** 5]))
   expect(ratios.length).toBeGreaterThan(10)
   expect(ratios.filter((ratio) => ratio < 1 / 3 || ratio > 3)).toEqual([])
 })
 
-it('they say nothing where they come to no end, or where the model throws beyond the limits of the search', () => {
+it('gives no estimate if paths do not end, or the model throws beyond the limits of the search', () => {
   setForTest(sampling, always)
   expect(estimates(counters(1, 10_000), { maxStates: 300 })).toEqual([null])
   const broken = (sum: number): void => {
@@ -56,7 +56,7 @@ it('they say nothing where they come to no end, or where the model throws beyond
   expect(estimates(counters(5, 6, broken), { maxStates: 2000 })).toEqual([null])
 })
 
-it('they go neither beyond a violation nor beyond the depth of the search', () => {
+it('does not run the model past a violation or past maxDepth', () => {
   setForTest(sampling, always)
   const sums: number[] = []
   const note = (sum: number): void => void sums.push(sum)
@@ -65,7 +65,7 @@ it('they go neither beyond a violation nor beyond the depth of the search', () =
   expect(Math.max(...sums)).toBe(12)
 })
 
-it('they end where values swell', () => {
+it('abandons paths whose values grow exponentially', () => {
   setForTest(sampling, always)
   let longest = 0
   const swelling = defineModel({
@@ -89,7 +89,7 @@ it('they end where values swell', () => {
   expect(longest).toBe(1024)
 })
 
-it('they change nothing of the result', () => {
+it('does not change the result of the check', () => {
   const result = () => ({ ...check(counters(5, 6), { maxStates: 5000 }), seconds: 0, statesPerSecond: 0 })
   setForTest(sampling, { after: Number.POSITIVE_INFINITY })
   const without = result()

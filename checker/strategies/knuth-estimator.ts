@@ -1,7 +1,10 @@
 /**
- * How many states a breadth-first search will find, judged by random paths from its latest level (Knuth, Estimating the efficiency of backtrack programs,
- * 1975). The product of the numbers of successors along a path estimates how many paths there are. Many of them lead to the same state, so each number is
- * divided by how many ways lead into a state. For this level, that is its successors over its growth; from 1 at the start, it rises about evenly.
+ * Estimates the final size of a breadth-first search from random paths that start in its latest level (Knuth, Estimating the efficiency of
+ * backtrack programs, 1975).
+ *
+ * The product of the branching factors along a path estimates the number of paths. Many paths lead to the same state, so each factor is
+ * divided by an estimated in-degree. At the latest level, that is the branching factor divided by the level's growth. It is assumed to rise
+ * linearly with depth, from 1 at the initial states.
  */
 import { canonicalKey } from '../../core/json.ts'
 import { type Random, seeded } from '../../core/random.ts'
@@ -10,21 +13,24 @@ import { type Simulation, type State, simulation } from '../interpreter/simulati
 import type { SearchLimits } from '../search/search.ts'
 import { isEndInSight } from './size-estimate.ts'
 
-/** After how many seconds a search takes paths, and for how much of its time. Tests change these. */
+/** Sampling starts after `after` seconds, and then takes this share of the running time. Tests override these. */
 export const sampling: { after: number; share: number } = { after: 10, share: 0.01 }
 
 const pathCount = 24
-/** A path ends where it stands for less than this share of its level. */
+/** A path ends when its weight falls to this value. */
 const weightMin = 0.01
-/** Where it has not by so many times the depth of the search, no end is in sight. */
+/** The estimate is abandoned if a path gets longer than this multiple of the search depth. */
 const depthsMax = 4
-/** Nor where the text of a state is so many times as long as that of the first, and longer than this: values may double with each step. */
+/**
+ * It is also abandoned if a serialized state exceeds both `timesMax` times its starting length and `short`, since values may double with
+ * each step.
+ */
 const text = { timesMax: 8, short: 1000 }
 
-/** Pauses after each state that it expands. */
+/** A running estimate, which yields after each expansion. */
 type Estimating = Generator<void, number | null, void>
 
-/** Takes paths while a search runs, a few steps at a time. They run the model apart from the engine, whose numbers and counts stay as they are. */
+/** Samples paths in small time slices during a search. It uses the interpreter, so the engine's IDs and statistics are unaffected. */
 export class RandomPaths {
   readonly #space: Space
   readonly #limits: SearchLimits
@@ -39,12 +45,12 @@ export class RandomPaths {
   }
 
   /**
-   * The latest estimate of all states, if there is one.
-   * @param levels sizes of those of which all states are known
+   * Advances the sampling, and returns the latest estimate of the total number of states, if any.
+   * @param levels the sizes of the fully discovered levels
    */
   total(levels: readonly number[]): number | null {
     const { seconds, maxDepth } = this.#limits
-    // A model need not work beyond the depth that it is checked to.
+    // A model need not be valid beyond the depth limit, so it must not run there.
     if (Number.isFinite(maxDepth)) return null
     for (let now = seconds(); this.#spent < sampling.share * (now - sampling.after); ) {
       if (this.#estimating === null && levels.length > this.#depth && isEndInSight(levels)) {
@@ -53,7 +59,7 @@ export class RandomPaths {
       }
       const step = this.#estimating?.next()
       if (step === undefined) {
-        // Time is not saved up, or the search would stand still while it is spent.
+        // Discard unused sampling time. Spending it all at once later would stall the search.
         this.#spent = sampling.share * (now - sampling.after)
         break
       }
@@ -76,13 +82,13 @@ export class RandomPaths {
       const each = yield* statesBeyond(simulation(machine.program), starts, last / before, levels.length - 1)
       return each === null ? null : known + last * each
     } catch {
-      // The search will report what is wrong there, if it comes so far.
+      // The search itself reports the error if it reaches that state.
       return null
     }
   }
 }
 
-/** How many later states there are for each of a level, which is so many steps deep and so many times as large as the one before. */
+/** Estimates the number of deeper states per state of a level. `growth` is the level's size relative to the previous one. */
 function* statesBeyond(model: Simulation, starts: readonly State[], growth: number, depth: number): Estimating {
   const random = seeded(depth)
   let paths = starts.map((start) => new Path(model, start))
@@ -105,7 +111,7 @@ function* statesBeyond(model: Simulation, starts: readonly State[], growth: numb
 }
 
 class Path {
-  /** How many states the latest one stands for. */
+  /** The number of states that the current state represents. */
   weight = 1
   isOvergrown = false
   readonly #model: Simulation
@@ -121,7 +127,7 @@ class Path {
     this.#lengthMax = Math.max(text.short, text.timesMax * key.length)
   }
 
-  /** To one of the successors that were not passed by before. */
+  /** Moves to a random successor that this path has not generated before. */
   step(random: Random): void {
     const successors: State[] = []
     for (const { after } of this.#model.transitions(this.#state)) {
@@ -134,7 +140,7 @@ class Path {
     if (successors.length === 0) return
     const next = successors[random(successors.length)] as State
     const findings = [...this.#model.judgeStep(this.#state, next), ...this.#model.judge(next)]
-    // As the search does: actions may rely on the properties, even to end.
+    // Stop at a violation, as the search does. Actions may rely on the invariants, even for termination.
     if (findings.some(({ kind }) => kind !== 'sometimes')) this.weight = 0
     this.#state = next
   }

@@ -7,7 +7,7 @@ import { anyOf, cell, cells, ids } from '../language/slots.ts'
 import type { CheckResult } from '../search/result.ts'
 import type { CheckOptions } from './check-options.ts'
 
-/** About a million states, none bad but those where the first is `bad`. */
+/** A million states. Only those whose first counter equals `bad` violate the invariant. */
 const large = (bad = -1): Model =>
   defineModel({
     name: 'large',
@@ -50,30 +50,30 @@ function expectInconclusive(result: CheckResult, limit: string): void {
 }
 const aborted = (): AbortSignal => AbortSignal.abort()
 
-describe.each(['bfs', 'dfs'] as const)('%s ends inconclusive with the limit named', (strategy) => {
+describe.each(['bfs', 'dfs'] as const)('limits of %s', (strategy) => {
   it.each<[string, CheckOptions]>([
     ['states', { maxStates: 100 }],
     ['time', { timeMs: 60 }],
     ['memory', { memoryBytes: 1 }],
     ['interrupted', { signal: aborted() }],
-  ])('for %s', (limit, options) => {
+  ])('reports the limit on %s as inconclusive', (limit, options) => {
     expectInconclusive(check(large(), { strategy, ...options }), limit)
   })
 
-  it('for depth', () => {
+  it('reports the limit on depth as inconclusive', () => {
     expectInconclusive(check(large(), { strategy, maxDepth: 3 }), 'depth')
   })
 
-  it('having kept to it', () => {
+  it('exceeds maxStates by less than one expansion', () => {
     expect(check(large(), { strategy, maxStates: 100 }).distinct).toBeLessThan(100 + 6)
   })
 
-  it('unless a violation was found before', () => {
+  it('reports a violation that was found before the limit', () => {
     expect(check(large(1), { strategy, maxStates: 100, maxViolations: 1e6 })).toMatchObject({ verdict: 'violated', limit: 'states' })
     expect(check(large(1), { strategy, maxDepth: 2, maxViolations: 1e6 })).toMatchObject({ verdict: 'violated', limit: 'depth' })
   })
 
-  it('but not where the space ends within it', () => {
+  it('reports no limit if the space ends within it', () => {
     expect(check(line(5), { strategy, maxStates: 7, maxDepth: 6, timeMs: 60_000 })).toMatchObject({
       verdict: 'holds',
       limit: null,
@@ -81,43 +81,43 @@ describe.each(['bfs', 'dfs'] as const)('%s ends inconclusive with the limit name
     })
   })
 
-  it('and not for as many states as there are', () => {
+  it('completes if maxStates equals the number of states', () => {
     expect(check(line(5), { strategy, maxStates: 6 })).toMatchObject({ distinct: 6, verdict: 'holds' })
   })
 })
 
-describe.each(['random', 'pct'] as const)('%s ends inconclusive with the limit named', (strategy) => {
+describe.each(['random', 'pct'] as const)('limits of %s', (strategy) => {
   it.each<[string, CheckOptions]>([
     ['walks', { walks: 5 }],
     ['states', { maxStates: 100 }],
     ['time', { timeMs: 60, walks: 1e9 }],
     ['memory', { memoryBytes: 1, walks: 1e9 }],
     ['interrupted', { signal: aborted(), walks: 1e9 }],
-  ])('for %s', (limit, options) => {
+  ])('reports the limit on %s as inconclusive', (limit, options) => {
     expectInconclusive(check(large(), { strategy, ...options }), limit)
   })
 
-  it('also where the walks have seen the whole of a small space', () => {
+  it('stays inconclusive even if the walks cover a small space', () => {
     expectInconclusive(check(line(3), { strategy, walks: 50 }), 'walks')
   })
 
-  it('unless a violation was found before', () => {
+  it('reports a violation that was found before the limit', () => {
     expect(check(large(1), { strategy, walks: 200, maxViolations: 1e6 })).toMatchObject({ verdict: 'violated', limit: 'walks' })
   })
 
-  it('in the middle of a long walk too', () => {
+  it('applies the time limit in the middle of a long walk', () => {
     const result = check(large(), { strategy, walks: 1, maxDepth: 150_000, timeMs: 60 })
     expect(result).toMatchObject({ limit: 'time' })
     expect(result.depth).toBeLessThan(150_000)
   })
 
-  it('having taken no walk longer than the depth', () => {
+  it('ends each walk at maxDepth', () => {
     expect(check(large(), { strategy, walks: 5, maxDepth: 7 }).depth).toBe(8)
     expect(check(large(), { strategy, walks: 5 }).depth).toBe(101)
   })
 })
 
-describe.each(['bfs', 'dfs', 'random', 'pct'] as const)('more initial states than anyone could store, by %s,', (strategy) => {
+describe.each(['bfs', 'dfs', 'random', 'pct'] as const)('%s with too many initial states to store', (strategy) => {
   const started = defineModel({
     name: 'started',
     about: '',
@@ -132,13 +132,13 @@ describe.each(['bfs', 'dfs', 'random', 'pct'] as const)('more initial states tha
     ['time', { timeMs: 60 }],
     ['memory', { memoryBytes: 1 }],
     ['interrupted', { signal: aborted() }],
-  ])('end at the limit: %s', (limit, options) => {
+  ])('stops at the limit on %s', (limit, options) => {
     expectInconclusive(check(started, { strategy, ...options, walks: 1e9 }), limit)
   })
 })
 
 describe('progress', () => {
-  it('comes while the check runs, and an abort at any time ends it', () => {
+  it('is reported during the check, and an abort then ends the check', () => {
     const controller = new AbortController()
     const run = explore(large(), { signal: controller.signal })
     const first = run.next()
@@ -151,7 +151,7 @@ describe('progress', () => {
   })
 })
 
-describe('an option that makes no sense is refused:', () => {
+describe('invalid options', () => {
   it.each<[CheckOptions, RegExp]>([
     [{ maxStates: 0 }, /maxStates.*at least 1, not 0/],
     [{ maxStates: 1.5 }, /maxStates.*not 1.5/],
@@ -169,7 +169,7 @@ describe('an option that makes no sense is refused:', () => {
     [{ seed: Number.NaN, strategy: 'pct' }, /seed.*not NaN/],
     [{ strategy: 'astar' as 'bfs' }, /strategy must be bfs, dfs, random or pct, not astar/],
     [{ strategy: 'pct', maxDepth: 0 }, /maxDepth/],
-  ])('%j', (options, message) => {
+  ])('rejects %j', (options, message) => {
     let error: unknown
     try {
       check(line(3), options)

@@ -1,4 +1,6 @@
-/** Limits on a search, and the clock and memory they are held against. Reaching one is an honest end, not an error. */
+/**
+ * Validates the limits of a search, and checks them against the clock and the process's memory. Reaching a limit is a result, not an error.
+ */
 
 import { totalmem } from 'node:os'
 import { constrainedMemory, memoryUsage } from 'node:process'
@@ -9,7 +11,10 @@ import { UserError } from '../../core/errors.ts'
 import type { SearchLimits } from '../search/search.ts'
 import type { CheckOptions } from './check-options.ts'
 
-/** @throws UserError `bad-option` */
+/**
+ * Creates the limits and starts their clock.
+ * @throws UserError `bad-option` if a limit is invalid
+ */
 export function limits(options: CheckOptions): SearchLimits {
   const started = clock.now() - (options.walked?.ms ?? 0)
   const maxStates = whole('maxStates', options.maxStates, 1)
@@ -29,19 +34,19 @@ export function limits(options: CheckOptions): SearchLimits {
       if (options.signal?.aborted) return 'interrupted'
       if (budget.exhausted() !== null) return 'time'
       const heap = getHeapStatistics()
-      // A small heap fills up between two looks at it.
+      // Leave a fixed minimum, because a small heap can fill up between two checks.
       const spare = Math.max(0.1 * heap.heap_size_limit, 128 * 2 ** 20)
       if (memoryUsage.rss() > budget.bytes || heap.used_heap_size > heap.heap_size_limit - spare) return 'memory'
       return null
     },
     reserve: (bytes) => {
-      // Small tables are not worth a system call each.
+      // Small allocations are not worth a system call.
       if (bytes > 1 << 22) budget.requireBytes(memoryUsage.rss() + bytes)
     },
   }
 }
 
-/** How many bytes of memory a check may take. */
+/** Returns the memory limit in bytes: the option, capped at 90% of the memory of the machine or container. */
 export function memoryLimit({ memoryBytes }: CheckOptions): number {
   return Math.min(positive('memoryBytes', memoryBytes), 0.9 * availableMemory())
 }

@@ -1,8 +1,8 @@
-/** Traces of many steps overflow no stack. */
+/** Very long traces must not overflow the call stack. */
 import { expect, it } from 'vitest'
 import { cell, check, defineModel } from '../index.ts'
 
-it.each(['bfs', 'dfs'] as const)('a counterexample of %s may have 100,001 steps', (strategy) => {
+it.each(['bfs', 'dfs'] as const)('%s builds a counterexample of 100,001 steps', (strategy) => {
   const end = 100_001
   const counter = defineModel({
     name: 'counter',

@@ -1,4 +1,4 @@
-/** The states of a search that has no journal, held in memory as a journal would hold them. */
+/** An in-memory `JournalStore`, for searches that need a store but have no journal. */
 import type { JournalStates, JournalStore } from '../search/checkpoint.ts'
 
 export class HeldStates implements JournalStore {
@@ -6,7 +6,7 @@ export class HeldStates implements JournalStore {
   protected readonly blocks: JournalStates[] = []
 
   add(states: JournalStates): void {
-    // The machine has the values.
+    // The values need not be stored, since the machine still has them.
     this.blocks.push({ ...states, values: [] })
     this.bytes += states.words.byteLength + states.parents.byteLength
   }

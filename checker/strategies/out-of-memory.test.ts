@@ -1,4 +1,4 @@
-/** A search may run out of memory at any allocation. What it has found until then is still reported, with its traces. */
+/** A search may run out of memory at any allocation. It must still report its findings so far, with their traces. */
 import { afterEach, expect, it, vi } from 'vitest'
 import { LimitReached } from '../../core/budget.ts'
 import { check } from '../check.ts'
@@ -22,7 +22,7 @@ afterEach(() => {
   vi.restoreAllMocks()
 })
 
-/** Nearly all successors are new, so that threads that work ahead fill the index beyond where it should have grown. */
+/** Nearly all successors are new, so workers that run ahead fill the index past its resize threshold. */
 const words = defineModel({
   name: 'words',
   about: 'Words of four letters, written one letter at a time',
@@ -53,7 +53,7 @@ it.each([
     { ...compiled, helpersFrom: 1, threadsMax: 4, roundsMin: 0, isPaced: false, isFirstAtWork: false },
     () => ({ workers: 4 }),
   ],
-])('reports what a search %s has found, wherever the memory ends', (_, setting, options) => {
+])('a search %s reports its findings whichever allocation fails', (_, setting, options) => {
   setForTest(tuning, setting)
   const results = []
   while (results.at(-1)?.limit !== 'states') {
@@ -65,7 +65,7 @@ it.each([
   for (const { verdict, properties } of cutShort) expect([verdict, properties['begins']?.trace?.steps.length]).toEqual(['inconclusive', 1])
 })
 
-it('says so where there is no memory for the states that were saved', () => {
+it('rejects a resume if the saved states exceed the memory limit', () => {
   const journal = new KeptSearch(true)
   check(words, { journal })
   refuseAfter(0)

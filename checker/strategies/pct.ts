@@ -1,15 +1,14 @@
 /**
- * Probabilistic concurrency testing: each walk runs the enabled chain of highest priority, priorities are random, and at
- * d - 1 random moments the running chain falls below all others. A bug that needs d ordering constraints is then found
- * with a known probability, however many interleavings there are.
+ * Probabilistic concurrency testing (PCT). Each walk runs the enabled chain with the highest priority. Priorities are random, and at d - 1
+ * random steps the running chain drops below all others. A bug that needs d ordering constraints is then found with a known probability,
+ * however many interleavings there are.
  *
- * The theorem is about threads that do not choose (Burckhardt et al., A Randomized Scheduler with Probabilistic
- * Guarantees of Finding Bugs, ASPLOS 2010), so each action with its arguments is a chain of its own. Where messages are
- * passed, chains follow causality: a message continues the chain of the event that sent it (PCTCP: Ozkan et al.,
- * Randomized Testing of Distributed Systems with Probabilistic Guarantees, OOPSLA 2018).
+ * The theorem assumes deterministic threads (Burckhardt et al., A Randomized Scheduler with Probabilistic Guarantees of Finding Bugs,
+ * ASPLOS 2010), so each action instance is a separate chain. With message passing, chains follow causality: a message continues the chain
+ * of the event that sent it (PCTCP: Ozkan et al., Randomized Testing of Distributed Systems with Probabilistic Guarantees, OOPSLA 2018).
  *
- * A chain that leads the walk back to where it has been, such as a clock that ticks while everybody waits, falls below all others, as the
- * priority of a thread that spins does; then nothing is promised any more.
+ * A chain that returns the walk to an earlier state, such as a clock that ticks while all processes wait, is demoted below all others, like
+ * a spinning thread. This voids the guarantee.
  */
 import type { Random } from '../../core/random.ts'
 import type { Guarantee } from '../search/result.ts'
@@ -18,17 +17,17 @@ import type { Reached, Scheduler, WalkChoice } from './walks.ts'
 export interface PctOptions {
   /** d, the number of ordering constraints that a bug may need. */
   readonly bugDepth: number
-  /** The length of a walk at the most. Priority changes fall within the longest walk so far, which is the estimate of k. */
+  /** The maximum length of a walk. Priority change points are drawn within the longest walk so far, which estimates the paper's k. */
   readonly maxDepth: number
 }
 
-/** @param reached the most of any walk, those of other schedulers included */
+/** @param reached maxima over all walks, shared with the schedulers of other batches, and updated in place */
 export function pct({ bugDepth, maxDepth }: PctOptions, random: Random, reached: Reached): Scheduler {
   let priorities = new Map<string, number>()
   let inFlight = new Map<string, string[]>()
   let changes = new Map<number, number>()
   let lowest = 0
-  /** Chains that have changed nothing since somebody else did: they wait, as a thread that is not enabled. */
+  /** Chains whose last step changed nothing. They count as blocked until another step changes the state. */
   const stuck = new Set<string>()
   let step = 0
   let longest = 0
@@ -74,7 +73,7 @@ export function pct({ bugDepth, maxDepth }: PctOptions, random: Random, reached:
       const chains = candidates.map(chainOf)
       const lowered = changes.get(step)
       if (lowered !== undefined) {
-        // Before it runs, so that a message can be held back that was sent just now.
+        // Lower the priority before the chain runs, so that a message that was just sent can be delayed.
         priorities.set(chains[highestOf(chains)[0] as number] as string, lowered)
         changes.delete(step)
       }
@@ -98,11 +97,11 @@ export function pct({ bugDepth, maxDepth }: PctOptions, random: Random, reached:
         reached.passesMessages ||= candidate.takes.length > 0
         const next = continues ? chain : `message ${messages++}`
         const [slot = ''] = key.split(' ')
-        // A fifo's takes name the slot only: the message that came first is the one that leaves.
+        // A receive from a FIFO names only the slot, and takes the oldest message.
         for (const name of new Set([key, slot])) inFlight.set(name, [...(inFlight.get(name) ?? []), next])
       }
     },
-    // The theorem knows no priorities but those that were drawn.
+    // The theorem does not cover demoted chains.
     guarantee: (walks) => (reached.hasFallen ? null : guarantee({ ...reached, walks, bugDepth })),
   }
 }

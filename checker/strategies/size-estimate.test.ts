@@ -1,15 +1,15 @@
 import { describe, expect, it } from 'vitest'
 import { statesExpected } from './size-estimate.ts'
 
-/** Levels whose sizes follow a bell, and how far a search is that has seen the first of them. */
+/** Level sizes that follow a bell curve. */
 const bell = Array.from({ length: 41 }, (_, depth) => Math.round(10_000 * Math.exp(-(((depth - 20) / 7) ** 2))))
 const total = bell.reduce((sum, size) => sum + size, 0)
 const expectedOf = (levels: readonly number[], share = 0, next = 0) =>
   statesExpected({ levels, share, next, found: levels.reduce((sum, size) => sum + size, next) })
 const expectedAfter = (count: number, share = 0, next = 0) => expectedOf(bell.slice(0, count), share, next)
 
-describe('the states that a search will find', () => {
-  it('are foreseen by how the growth of its levels slows down, within a factor of ten', () => {
+describe('the estimate of the number of states', () => {
+  it('brackets the total within a factor of ten once growth slows down', () => {
     for (const levels of [19, 21, 25, 30, 41]) {
       const { least, most } = expectedAfter(levels) ?? { least: 0, most: 0 }
       expect([least <= total, total <= most, most <= 10 * least], `after ${levels} levels`).toEqual([true, true, true])
@@ -17,7 +17,7 @@ describe('the states that a search will find', () => {
     expect(expectedAfter(21, 0.5, (bell[21] ?? 0) / 2)).not.toBeNull()
   })
 
-  it('are unknown where the levels grow ever on, or are few', () => {
+  it('is absent if levels keep growing or are too few', () => {
     const doubling = Array.from({ length: 20 }, (_, depth) => 2 ** depth)
     expect(expectedOf(doubling)).toBeNull()
     expect(expectedOf(Array.from({ length: 1_000_000 }, () => 1))).toBeNull()
@@ -25,7 +25,7 @@ describe('the states that a search will find', () => {
     expect(expectedOf([1, 5, 9, 9, 5, 1])).toBeNull()
   })
 
-  it('lie between what the levels and random paths say, unless the search has passed that', () => {
+  it('averages in a sampled estimate, unless the search has already exceeded it', () => {
     const reached = (count: number) => ({
       levels: bell.slice(0, count),
       share: 0,
@@ -38,7 +38,7 @@ describe('the states that a search will find', () => {
     expect(statesExpected({ ...reached(21), sampled: 10 })).toEqual(expectedAfter(21))
   })
 
-  it('are never fewer than are known', () => {
+  it('is never below the number of states found', () => {
     expect(expectedAfter(41)?.least).toBe(total)
     expect(expectedAfter(41, 1, 0)?.least).toBe(total)
   })

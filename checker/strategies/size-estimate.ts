@@ -1,30 +1,29 @@
 /**
- * How many states a breadth-first search will find, judged by the sizes of its levels. How much larger each is than the one before falls with
- * the depth, about evenly in its logarithm: a line through the latest of these rates is followed until the levels are empty. Where random paths
- * have given an estimate, too (`random-paths.ts`), the two are averaged.
+ * Extrapolates the final size of a breadth-first search from its level sizes. The logarithm of the ratio between consecutive levels tends
+ * to fall linearly with depth, so a line is fitted to the latest ratios and followed until the levels are empty. If there is also a sampled
+ * estimate (`knuth-estimator.ts`), the result is their geometric mean.
  */
 import type { Progress } from '../search/result.ts'
 
-/** How far a search is. */
 interface Reached {
-  /** Sizes of the levels of which all states are known. */
+  /** The sizes of the fully discovered levels. */
   readonly levels: readonly number[]
-  /** Of the last of them: the part that was expanded, and the states that this has led to. */
+  /** The fraction of the last level that is expanded. `next` counts the states discovered from it so far. */
   readonly share: number
   readonly next: number
-  /** All states so far. */
+  /** The number of states discovered. */
   readonly found: number
-  /** All states, by random paths. */
+  /** The sampled estimate of the total. */
   readonly sampled?: number | null
 }
 
-/** With fewer levels, there is no line to speak of, and while each is much larger than the one before, no end to be seen. */
+/** Extrapolation needs this many levels, and a last level that grew by at most this factor. */
 const [levelsMin, growthMax] = [7, 1.6]
-/** So many levels are foreseen: a long chain of states would take as long to foresee as to search. */
+/** Caps the extrapolation, which for a long chain of states would take as long as the search. */
 const levelsMax = 10_000
-/** Lines through few rates see a turn early, those through many are steady; what is foreseen is the least of them. */
+/** Window sizes for the fit. Short windows react early and long ones are stable; the smallest estimate is used. */
 const lines = [5, 8, 50]
-/** What is foreseen is mostly right within a factor of three, once a sixth of the states is known. */
+/** Estimates are usually within a factor of three once a sixth of the states has been discovered. */
 const [uncertainty, shareMin] = [Math.sqrt(10), 1 / 6]
 
 export function isEndInSight(levels: readonly number[]): boolean {
@@ -32,10 +31,10 @@ export function isEndInSight(levels: readonly number[]): boolean {
   return levels.length >= levelsMin && last <= growthMax * before
 }
 
-/** @returns a range whose ends are at most ten times apart; `null` where nobody can tell */
+/** Returns a range for the total that spans at most a factor of ten, or `null` if there is no usable estimate. */
 export function statesExpected(reached: Reached): NonNullable<Progress['expected']> | null {
   const { found, sampled = null } = reached
-  // An estimate that the search has passed says nothing any more.
+  // Ignore a sampled estimate that the search has already exceeded.
   const estimates = [byLevels(reached), sampled !== null && sampled >= found ? sampled : null].filter((total) => total !== null)
   if (estimates.length === 0) return null
   const total = estimates.reduce((product, one) => product * one) ** (1 / estimates.length)
@@ -56,7 +55,9 @@ function byLevels({ levels, share, next, found }: Reached): number | null {
   return total > most ? null : total
 }
 
-/** The states after a level of this size; where they are more than `most`, or lie too deep to look at all levels, infinitely many. */
+/**
+ * Sums the extrapolated levels after one of size `last`. Returns infinity if the sum exceeds `most` or needs more than `levelsMax` levels.
+ */
 function statesBeyond(last: number, rates: readonly number[], most: number): number {
   const middle = (rates.length - 1) / 2
   const mean = rates.reduce((sum, rate) => sum + rate, 0) / rates.length

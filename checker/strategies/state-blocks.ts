@@ -1,4 +1,4 @@
-/** The states of a search as a journal or a store has them: in blocks, each packed as the states were when it was made. */
+/** Writes a search's states and parents to a journal in blocks, and reads them back. Each block keeps the layout it was written with. */
 
 import { firstWhere } from '../../core/bisect.ts'
 import { invariant } from '../../core/invariant.ts'
@@ -9,7 +9,7 @@ import type { StateStore } from '../store/disk-set.ts'
 import type { StateLayout } from '../store/layout.ts'
 import { Repacking } from '../store/repacking.ts'
 
-/** As many states are handed over at once. */
+/** The maximum number of states per block. */
 const sliceStates = 2 ** 16
 
 interface Block {
@@ -18,16 +18,15 @@ interface Block {
   readonly layout: StateLayout
 }
 
-/** Hands the states of a search over in blocks, and reads those back that are not in memory. */
 export class StateBlocks implements StateStore {
   readonly #space: Space
   readonly #parents: PerState
   readonly #store: JournalStore | undefined
   readonly #blocks: Block[] = []
-  /** States, and values by family, that are handed over already. */
+  /** The number of states written so far. `#writtenValues` counts the written values per family. */
   #states = 0
   #values: number[]
-  /** Whether states stay in the store instead of in memory. */
+  /** Whether written states and their parents are evicted from memory. */
   #isLeft = false
   #repackings: { readonly after: StateLayout; readonly from: Map<StateLayout, Repacking | null> } | null = null
   readonly #one: Int32Array = new Int32Array(1)
@@ -43,24 +42,27 @@ export class StateBlocks implements StateStore {
     return this.#states
   }
 
-  /** Gives a search that has not begun these states. `leave` has them stay in the store, and says whether that is possible. */
+  /**
+   * Restores saved blocks into a search that has not started.
+   * @param trySpill returns true if it has arranged for the states to stay in the store; otherwise they are loaded into memory
+   */
   restore(states: Iterable<JournalStates>, leave: () => boolean): void {
     const { machine } = this.#space
     const unread: (readonly [JournalStates, StateLayout])[] = []
     for (const block of states) {
       for (const [family, added] of block.values.entries()) {
         const slot = machine.values.familyOf.indexOf(family)
-        // A new machine knows the values of the initial states, which have the same numbers.
+        // A new machine has already interned the values of the initial states, under the same IDs.
         for (const value of added) machine.values.intern(slot, value)
       }
       const layout = this.#layoutOf(block.bits)
       this.#blocks.push({ first: this.#states, count: block.parents.length, layout })
       this.#states += block.parents.length
-      // Where there is nothing to read them back from, this is the only time.
+      // Without a store, the block cannot be read again later.
       if (this.#store === undefined) unread.push([block, layout])
     }
     this.#values = machine.values.sizes()
-    // Only now: a table of orbits gives numbers to values of its own, which must come after those that were saved.
+    // Load only after all saved values have their IDs, because canonicalization interns further values.
     for (const [block, layout] of unread) this.#load(block, layout)
     if (this.#store !== undefined) {
       this.flush()
@@ -69,7 +71,7 @@ export class StateBlocks implements StateStore {
     }
   }
 
-  /** Where states stay in the store, has the parents of those that were handed over stay there, too. */
+  /** Evicts the parents of all written states, if the search spills. */
   leaveParents(): void {
     if (!this.#isLeft) return
     this.#parents.keepElsewhere(this.#states, (state) => {
@@ -100,7 +102,7 @@ export class StateBlocks implements StateStore {
     return some
   }
 
-  /** Those that were found since the last time. */
+  /** Yields the states discovered since the last call, as blocks. */
   *takeNew(): Generator<JournalStates> {
     const { table, machine } = this.#space
     const { layout, size } = table
@@ -120,7 +122,7 @@ export class StateBlocks implements StateStore {
     }
   }
 
-  /** `null` where nothing moves. */
+  /** Returns a cached converter between two layouts, or `null` if they are equal. */
   #repacking(before: StateLayout, after: StateLayout): Repacking | null {
     if (this.#repackings?.after !== after) this.#repackings = { after, from: new Map() }
     const { from } = this.#repackings
@@ -128,7 +130,7 @@ export class StateBlocks implements StateStore {
     return from.get(before) ?? null
   }
 
-  /** The block of a state, and its place there. */
+  /** Returns the block that contains a state, and the state's index in it. */
   #place(state: number): readonly [block: number, from: number] {
     const after = firstWhere(0, this.#blocks.length, (block) => (this.#blocks[block] as Block).first > state)
     return [after - 1, state - (this.#blocks[after - 1] as Block).first]
@@ -159,7 +161,7 @@ export class StateBlocks implements StateStore {
     this.#parents.setAll(first, parents)
   }
 
-  /** Blocks with the same bits share a layout. */
+  /** Consecutive blocks with equal widths share one layout object, and so one converter. */
   #layoutOf(bits: readonly number[]): StateLayout {
     const last = this.#blocks.at(-1)?.layout
     const layout = this.#space.table.layout.withBits(bits)

@@ -1,4 +1,4 @@
-/** Walks that threads have shared against the same walks by one. */
+/** Compares walks that run in batches on several threads with the same walks on one thread. */
 import fc from 'fast-check'
 import omit from 'lodash/omit.js'
 import { afterEach, describe, expect, it } from 'vitest'
@@ -28,7 +28,7 @@ function found(model: Model, options: CheckOptions): unknown {
   }
 }
 
-/** Every thread takes one block in so many, those that nobody needs included; one that meets an error has nothing to show. */
+/** Deals all batches round-robin to simulated threads, even those after a finding. A thread that throws returns no batches. */
 function shared(model: Model, options: CheckOptions, threads: number): readonly (readonly WalkShare[])[] {
   const count = Math.ceil((options.walks ?? 0) / blocks.walks)
   return Array.from({ length: threads }, (_, thread) => {
@@ -43,7 +43,7 @@ function shared(model: Model, options: CheckOptions, threads: number): readonly 
 }
 
 describe.each(['random', 'pct'] as const)('%s', (strategy) => {
-  it.each([1, 2, 3])('finds the same where %i threads share the walks', (threads) => {
+  it.each([1, 2, 3])('returns the same result on %i threads as without batches', (threads) => {
     blocks.walks = 4
     fc.assert(
       fc.property(randomModel, fc.nat(), ({ model }, seed) => {

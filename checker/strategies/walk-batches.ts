@@ -1,6 +1,6 @@
 /**
- * Random walks that several threads have shared: what each has found, as plain data, and how one of them puts it together, as if it had walked
- * all of it.
+ * Parallel random walks. Each thread runs batches of walks and returns them as plain data. The coordinator merges them in order, which
+ * gives the same result as running all walks on one thread.
  */
 
 import { sortBy } from '../../core/collections.ts'
@@ -12,15 +12,15 @@ import { type How, traceOf } from '../search/traces.ts'
 import type { SharedWalks, WalkShare } from './walks.ts'
 import { blocks, type WalkExploration } from './walks.ts'
 
-/** Whose turn it is. */
+/** Distributes batch numbers among threads. */
 export interface WalkTurns {
-  /** The next block that nobody has begun; `null` where none is needed. */
+  /** Claims the next batch; returns `null` if no more are needed. */
   next(): number | null
-  /** To be called where no block is needed after that one. */
+  /** Declares that no later batch is needed. */
   end(): void
 }
 
-/** Takes walks of a search, block by block. */
+/** Runs batches until the queue is empty. Each batch has its own visited set, but all share the machine and its caches. */
 export function* shareWalks(
   search: Search,
   turns: WalkTurns,
@@ -39,7 +39,8 @@ export function* shareWalks(
     try {
       walked = yield* walk(own, block * blocks.walks)
     } catch {
-      // An earlier block may have a counterexample. If none has, whoever puts the shares together misses this one, walks it, and meets the error.
+      // Do not throw here, since an earlier batch may have a counterexample. If none has, the coordinator reruns this batch and gets the
+      // error.
       turns.end()
       break
     }
@@ -76,7 +77,9 @@ export function* shareWalks(
   return shares
 }
 
-/** Adds shares to a search, one after the other in the order of the walks, as far as none is missing. Their states get its numbers. */
+/**
+ * Merges batches into a search in order, up to the first missing one. Translates each thread's value and state IDs to those of the search.
+ */
 export function* takeShares({ space, findings }: Search, { threads }: Pick<SharedWalks, 'threads'>): Generator<WalkShare, void, void> {
   const { machine } = space
   const { values, memo } = machine

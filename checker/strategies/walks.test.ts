@@ -1,4 +1,4 @@
-/** Random walks, uniform and by priorities: reproducible, honest, and as likely to find a bug as they promise. */
+/** Tests uniform and PCT walks: reproducibility, reported counts, and PCT's probability bound. */
 import { describe, expect, it } from 'vitest'
 import { check } from '../check.ts'
 import { defineModel } from '../define-model.ts'
@@ -49,13 +49,13 @@ describe.each(['random', 'pct'] as const)('%s', (strategy) => {
   const run = (options: CheckOptions = {}): CheckResult =>
     check(wandering, { strategy, walks: 30, maxDepth: 40, maxViolations: 1e6, ...options })
 
-  it('does the same with the same seed, which is 1 where none is given', () => {
+  it('is deterministic for a seed, which defaults to 1', () => {
     expect(timeless(run({ seed: 7 }))).toEqual(timeless(run({ seed: 7 })))
     expect(timeless(run())).toEqual(timeless(run({ seed: 1 })))
     expect(run({ seed: 7 }).seed).toBe(7)
   })
 
-  it('does the same whether outcomes are remembered or not', () => {
+  it('returns the same result with and without memoization', () => {
     const { distinct, generated, violations } = run({ seed: 3 })
     expect(run({ seed: 3, memoize: false, checkPurity: false })).toMatchObject({ distinct, generated, violations })
   })
@@ -63,17 +63,17 @@ describe.each(['random', 'pct'] as const)('%s', (strategy) => {
   const paths = (seeds: readonly number[]): Set<string> =>
     new Set(seeds.map((seed) => JSON.stringify(run({ seed }).violations.map(({ trace }) => trace.steps))))
 
-  it('does something else with another seed, negative ones included', () => {
+  it('takes different walks for different seeds, including negative ones', () => {
     const seeds = [0, 1, 2, 3, -1, -2, 2 ** 31 - 1, -(2 ** 31)]
     expect(paths(seeds).size).toBe(seeds.length)
   })
 
-  it('does something else with another seed of more than 32 bits', () => {
+  it('takes different walks for seeds that differ only above 32 bits', () => {
     const seeds = [0, 1, 2 ** 32, 2 ** 32 + 1, 2 ** 40, Number.MAX_SAFE_INTEGER]
     expect(paths(seeds).size).toBe(seeds.length)
   })
 
-  it('finds traces that replay, as long as they say', () => {
+  it('returns traces that replay and match their reported depth', () => {
     for (let seed = 1; seed <= 4; seed++) {
       const { violations, properties } = run({ seed })
       for (const { trace, depth, message } of [...violations, ...Object.values(properties)]) {
@@ -86,7 +86,7 @@ describe.each(['random', 'pct'] as const)('%s', (strategy) => {
     }
   })
 
-  it('counts what it did', () => {
+  it('reports consistent counts of walks and transitions', () => {
     const result = run({ maxViolations: 1e6 })
     expect(result.walks).toBe(30)
     const taken = Object.values(result.actions).reduce((sum, action) => sum + action.taken, 0)
@@ -94,7 +94,7 @@ describe.each(['random', 'pct'] as const)('%s', (strategy) => {
     for (const { taken: times, enabled } of Object.values(result.actions)) expect(times).toBeLessThanOrEqual(enabled)
   })
 
-  it('reaches a limit of walks without having proved anything, and what it found stays found', () => {
+  it('is inconclusive when the walks run out without a witness', () => {
     const result = check(wandering, { strategy, walks: 30, properties: ['full'], maxDepth: 3 })
     expect(result).toMatchObject({ verdict: 'inconclusive', limit: 'walks', properties: { full: { verdict: 'inconclusive' } } })
   })
@@ -119,7 +119,7 @@ describe.each(['random', 'pct'] as const)('%s', (strategy) => {
     expect(check(stuck, { strategy })).toMatchObject({ verdict: 'violated', properties: { noDeadlock: { verdict: 'violated', depth: 3 } } })
   })
 
-  it('never steps over the boundary', () => {
+  it('never crosses the boundary', () => {
     const result = check(
       defineModel({
         name: 'bounded',
@@ -174,7 +174,7 @@ describe('uniform walks', () => {
   })
 })
 
-/** The share of seeds whose single walk finds a violation, and what was promised for one walk. */
+/** Returns the fraction of seeds whose single walk finds a violation, and the lowest guaranteed probability per walk. */
 function hitRate(model: Model, options: CheckOptions, seeds: number): { rate: number; promised: number } {
   let hits = 0
   let promised = 1
@@ -186,7 +186,7 @@ function hitRate(model: Model, options: CheckOptions, seeds: number): { rate: nu
   return { rate: hits / seeds, promised }
 }
 
-/** `processes` programs of `length` steps each; the state says how far each is. */
+/** A model of `processes` programs with `length` steps each. The state holds their program counters. */
 function programs(processes: number, length: number, bad: (at: readonly number[]) => boolean): Model {
   return defineModel({
     name: 'programs',
@@ -205,8 +205,8 @@ function programs(processes: number, length: number, bad: (at: readonly number[]
   })
 }
 
-describe('the promise of pct', () => {
-  it('is 1 / (n k^(d-1)), and what many runs make of it', () => {
+describe('the guarantee of pct', () => {
+  it('is 1 / (n k^(d-1)) per walk, and compounds over walks', () => {
     const result = check(
       programs(3, 4, () => false),
       { strategy: 'pct', walks: 100, maxDepth: 12, bugDepth: 2 },
@@ -216,21 +216,21 @@ describe('the promise of pct', () => {
     expect(result.guarantee?.explanation).toContain('1 / (3 x 12^1)')
   })
 
-  // The deviation of a rate over 300 runs is 2.9 % at the most; the seeds are fixed.
+  // The standard deviation of a rate over 300 runs is at most 2.9%. The seeds are fixed.
   it.each<[string, number, Model, number]>([
     // One process ends before another begins.
     ['depth 1', 1, programs(3, 3, ([a, b]) => a === 3 && b === 0), 9],
     // One runs to its end while another is in the middle.
     ['depth 2', 2, programs(2, 4, ([a, b]) => a === 4 && b === 2), 8],
-    // One begins, another runs through, and the first one is not yet where it ends; then the third overtakes.
+    // The first process starts, the second finishes, and the third takes a step before the first ends.
     ['depth 3', 3, programs(3, 2, ([a, b, c]) => a === 1 && b === 2 && c === 1), 6],
-  ])('is kept for a bug of %s', (_, bugDepth, model, maxDepth) => {
+  ])('holds for a bug of %s', (_, bugDepth, model, maxDepth) => {
     const { rate, promised } = hitRate(model, { bugDepth, maxDepth }, 300)
     expect(promised).toBeGreaterThan(0)
     expect(rate).toBeGreaterThanOrEqual(promised - threeDeviations(promised, 200))
   })
 
-  it('is kept where messages race', () => {
+  it('holds when messages race', () => {
     // Depth 2: the late message must overtake the two before.
     const race = defineModel({
       name: 'race',
@@ -257,7 +257,7 @@ describe('the promise of pct', () => {
     expect(rate).toBeGreaterThanOrEqual(promised - threeDeviations(promised, 200))
   })
 
-  it('is not made where it cannot be kept: a process that chooses among many actions', () => {
+  it('holds when one process chooses among many actions', () => {
     const choosing = defineModel({
       name: 'choosing',
       about: '',
@@ -278,7 +278,7 @@ describe('the promise of pct', () => {
     expect(rate).toBeGreaterThanOrEqual(promised - threeDeviations(promised, 200))
   })
 
-  it('finds an ordering that uniform walks hardly ever do', () => {
+  it('finds an ordering that uniform walks miss', () => {
     // A process must run through all of its 12 steps before the others have done any.
     const model = programs(3, 12, ([a, b, c]) => a === 12 && b === 0 && c === 0)
     const pct = check(model, { strategy: 'pct', walks: 60, maxDepth: 36, bugDepth: 1 })
@@ -288,7 +288,7 @@ describe('the promise of pct', () => {
 })
 
 describe('pct', () => {
-  it('lets others go on where a chain gets nowhere', () => {
+  it('demotes a chain that cycles, so that others make progress', () => {
     const clock = defineModel({
       name: 'clock',
       about: '',
@@ -312,7 +312,7 @@ describe('pct', () => {
   })
 })
 
-/** What chance alone may take away from a rate that is measured so many times. */
+/** The sampling tolerance for a rate measured over this many runs. */
 function threeDeviations(probability: number, runs: number): number {
   return 3 * Math.sqrt((probability * (1 - probability)) / runs)
 }

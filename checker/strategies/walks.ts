@@ -1,6 +1,6 @@
 /**
- * Random walks from an initial state, each step chosen by a scheduler, until nothing is enabled, a violation, or the
- * depth limit. The states on the way are stored, so that the coverage reported is of distinct ones.
+ * Random walks. Each starts in a random initial state and follows a scheduler until it reaches a terminal state, a violation or the depth
+ * limit. Visited states are stored, so that coverage is reported in distinct states.
  */
 
 import { isOutOfMemory } from '../../core/budget.ts'
@@ -17,25 +17,27 @@ import { type Exploration, judgeTerminal, ProgressTimer, progressOf, type Search
 
 /** A transition that a walk could take next. */
 export interface WalkChoice {
-  /** Where its entry stands in the machine's lists. */
+  /** The offset of its entry in the machine's transition lists. */
   readonly position: number
   readonly instance: number
-  /** Messages that it takes out of the network and puts into it, as keys that name slot and content; fifo takes name only the slot. */
+  /** Keys for the messages that it receives and sends. A key names the slot and the content, or only the slot for a receive from a FIFO. */
   readonly takes: readonly string[]
   readonly sends: readonly string[]
 }
 
 export interface Scheduler {
-  /** Begins a walk. */
+  /** Called at the start of each walk. */
   start(): void
-  /** The index of the candidate to take; candidates are never empty. */
+  /** Returns the index of the candidate to take. There is at least one. */
   choose(candidates: readonly WalkChoice[]): number
-  /** What was taken, after it turned out to be possible, and whether it led the walk nowhere, back to where it has been, or on. */
+  /**
+   * Reports the step that was taken. `led` is `nowhere` for a self-loop, `back` for a state seen earlier in this walk, and otherwise `on`.
+   */
   taken(candidate: WalkChoice, led: 'nowhere' | 'back' | 'on'): void
   guarantee(walks: number): Guarantee | null
 }
 
-/** The most that any walk has come to, which a guarantee depends on. */
+/** Maxima and flags over all walks, from which PCT computes its guarantee. */
 export interface Reached {
   chains: number
   steps: number
@@ -44,17 +46,17 @@ export interface Reached {
 }
 
 /**
- * So many walks depend on nothing but the seed and how many were before them, so that threads can share them. With fewer, one thread is done before
- * others would have begun. Tests set this lower.
+ * The number of walks per batch. A batch depends only on the seed and its number, so batches can run on any thread. Smaller batches would
+ * finish before another thread had started. Tests lower this.
  */
 export const blocks: { walks: number } = { walks: 10_000 }
 
 export interface WalkSearchOptions {
   readonly seed: number
-  /** How many walks have been taken before. */
+  /** The number of the first walk to run; 0 by default. */
   readonly first?: number
   readonly walks: number
-  /** What other threads have walked, from the first walk on, and how many they were. */
+  /** Batches that other threads have completed, in order from the first. `workers` is the number of those threads. */
   readonly shares: Iterable<WalkShare>
   readonly workers: number
   readonly maxDepth: number
@@ -62,7 +64,7 @@ export interface WalkSearchOptions {
 }
 
 export interface WalkExploration extends Exploration {
-  /** The states in which walks have ended because nothing was enabled. */
+  /** The terminal states that walks have reached. */
   readonly ends: ReadonlySet<number>
   readonly reached: Reached
 }
@@ -177,7 +179,8 @@ export function* walk(
       if (limit !== null) break
       yield* oneWalk()
       if (limit === null) walks++
-      // After 1, 2, 4, 8 ... walks and the last, so that all of it takes no more than twice the time of the last.
+      // Search for lassos after 1, 2, 4, ... walks and after the last, so that the total cost stays proportional to that of the last
+      // search.
       if (hasLiveness && limit === null && !enough() && (isPowerOfTwo(walks) || walks === options.walks)) yield* lookForLassos()
     }
   } catch (error) {
@@ -201,7 +204,7 @@ export function* walk(
   }
 }
 
-/** Uniform choice among the enabled transitions. */
+/** Creates a scheduler that chooses uniformly among the enabled transitions. */
 export function uniform(random: Random): Scheduler {
   return { start: () => {}, choose: (candidates) => random(candidates.length), taken: () => {}, guarantee: () => null }
 }
@@ -210,12 +213,12 @@ function isPowerOfTwo(count: number): boolean {
   return Number.isInteger(Math.log2(count))
 }
 
-/** All bits of a safe integer count, though the generator takes 32. */
+/** Folds a safe integer into the generator's 32-bit seed, so that its high bits matter too. */
 function seedOf(seed: number): number {
   return (seed | 0) ^ Math.imul(Math.floor(seed / 2 ** 32), 0x9e3779b1)
 }
 
-/** Takes the scheduler's choice; one that leads outside of the boundary is not among the choices. */
+/** Takes the transition that the scheduler chooses, and asks again if it leaves the boundary. Returns `null` if all do. */
 function takeStep({ space }: Search, scheduler: Scheduler, all: readonly WalkChoice[]): { candidate: WalkChoice; state: number } | null {
   const candidates = [...all]
   while (candidates.length > 0) {
@@ -238,7 +241,7 @@ function failuresAt({ space }: Search, position: number): readonly { property: s
   return entries.steps.failures[lists.failureAt(position)] ?? []
 }
 
-/** Reads the candidates of the current state, remembering them by successor list. */
+/** Returns a function that lists the candidates of the current state. It caches them per transition list. */
 function candidateReader({ space }: Search): () => readonly WalkChoice[] {
   const { machine } = space
   const known = new Map<number, readonly WalkChoice[]>()
@@ -273,15 +276,15 @@ function messageKey(slot: number, argument: unknown): string {
   return argument === null ? `${slot}` : `${slot} ${JSON.stringify(argument)}`
 }
 
-/** What came of a block of walks. States and values have the numbers of the thread that walked. */
+/** The serializable result of one batch of walks. State and value IDs are local to the thread that ran it. */
 export interface WalkShare extends Pick<WalkExploration, 'generated' | 'depth'> {
   readonly block: number
   readonly walks: number
-  /** What ended it before all its walks were taken, if it was a limit. */
+  /** The limit that cut the batch short, if any. */
   readonly limit: Limit | null
-  /** The values that this thread had not met before, by family. */
+  /** Per family, the values that the thread interned since its previous batch. */
   readonly values: readonly (readonly Json[])[]
-  /** How many bits each family has in a state, and the packed states. */
+  /** The layout of the packed states in `words`, as bits per family. */
   readonly bits: readonly number[]
   readonly words: Int32Array
   readonly ends: readonly number[]
@@ -295,9 +298,10 @@ export interface WalkShare extends Pick<WalkExploration, 'generated' | 'depth'> 
   readonly modelRuns: number
 }
 
+/** The batches of a parallel run, to be merged by the coordinator. */
 export interface SharedWalks {
-  /** The shares of each thread, in the order in which it walked them. */
+  /** The batches of each thread, in the order in which it ran them. */
   readonly threads: readonly (readonly WalkShare[])[]
-  /** How long that took. */
+  /** The elapsed time, which counts towards the time limit. */
   readonly ms: number
 }

@@ -1,11 +1,11 @@
 /**
- * Breadth-first search by the compiled loop, round by round. Every state gets the number and the parent that the loop in JavaScript would give it.
+ * The WebAssembly `Expander`, for one thread or several. It assigns the same IDs and parents as the JavaScript expander.
  *
- * A round is a few hundred states, which are expanded and then stored. A slice is what is done before the search looks at its limits again. Several
- * threads share a stretch: the rounds of a slice, as far as the index need not grow.
+ * Work is divided into rounds of a few hundred states, whose successors are first generated and then inserted. One call of `expand` runs
+ * many rounds. Workers run rounds in parallel for as long as the hash index need not grow.
  *
- * Steps that lead only to states that are reached on another way, too, are skipped (sleep sets; Godefroid 1996, ch. 5). docs/engine.md says why
- * that changes nothing.
+ * Sleep sets skip transitions whose targets are also reached by another path (Godefroid 1996, ch. 5). docs/engine.md explains why this
+ * changes no result.
  */
 import { invariant } from '../../core/invariant.ts'
 import type { Expander } from '../engine/expander.ts'
@@ -24,35 +24,34 @@ import { tuning } from './tuning.ts'
 import { Helpers, placesEach, type RoundsReport } from './worker-pool.ts'
 
 export interface CompiledCheck extends StateCheck {
-  /** Where sleep sets may wait instead of in memory. */
+  /** Disk storage for sleep sets, if available. */
   readonly queue: ByteQueue | null
   /** Called if the set cannot grow any further. Must move the states to a JavaScript set. */
   readonly onFull: (set: LoopStates) => void
-  /** Is told the parents of new states, which are numbered from `first` on. */
+  /** Receives the parents of new states, whose IDs start at `first`. */
   readonly discovered: (first: number, parents: Int32Array) => void
 }
 
-/** How many states are expanded before the search may look at its limits: by one thread, and at most by each of several. */
+/** The maximum batch size, which bounds the time between limit checks: for a single thread, and per worker. */
 const sliceStates = { alone: 2 ** 14, each: 2 ** 16 }
 
 const isExternal = (set: LoopStates): set is KeptStates => set.isExternal
 const isInMemory = (set: LoopStates): set is CompiledStates => !set.isExternal
 
 export class CompiledSearch implements Expander {
-  /** Successors that were generated, and states without any, in all runs. */
   generated = 0
   terminal = 0
-  /** How many threads have taken part. */
+  /** The number of threads that have taken part. */
   workers = 1
   readonly #check: CompiledCheck
   #states: VisitedSet
   #knowledge: Knowledge | null = null
   #helpers: Helpers | null = null
   #sleep: SleepSets | null = null
-  /** Whether a property was violated or witnessed in this run. */
+  /** Whether the current batch produced a violation or a witness. */
   #hasFound = false
   readonly #pace = new Pace()
-  /** Whether sleep sets are the bits of one number. */
+  /** Whether sleep sets are encoded as bitmasks. */
   #hasSets = false
 
   constructor(check: CompiledCheck) {
@@ -60,10 +59,10 @@ export class CompiledSearch implements Expander {
     this.#states = check.space.table
   }
 
-  /** Whether a search is large enough, and repeats itself enough. */
+  /** Whether the search is large enough, and has enough states per cache entry, for WebAssembly to be faster. */
   static pays({ table, machine }: Space): boolean {
     const { successors } = machine
-    // Each list is a combination, and they are quicker to count.
+    // The number of lists is a lower bound on the number of combinations, and is cheaper to compute.
     const isLarge = table.size >= tuning.from && table.size >= tuning.statesPerList * successors.lists.count
     return isLarge && table.size >= tuning.statesPerList * successors.combinations
   }
@@ -86,7 +85,8 @@ export class CompiledSearch implements Expander {
     if (states === null) return 0
     const team = this.#helpersAt(head, states)
     const threads = team === null ? 0 : this.workers
-    // At the same states for any number of threads, since longer slices would leave the index less room, and make it grow more often.
+    // Compact sleep sets at the same states for any number of threads. Longer batches would leave the index less memory and resize it more
+    // often.
     const tidyAt = this.#sleepOf(states).tidy(head, team ?? states.module)
     const to = Math.min(end, tidyAt, head + Math.max(threads * sliceStates.each, sliceStates.alone))
     const most = Math.min(sizeMax, 2 ** 32 - 1)
@@ -110,7 +110,7 @@ export class CompiledSearch implements Expander {
     return next - head
   }
 
-  /** @returns how many states are done; `null` if the loop cannot expand the first */
+  /** Runs one round on this thread. Returns the number of states completed, or `null` if the first needs JavaScript. */
   #round(states: LoopStates, from: number, to: number, sizeMax: number): number | null {
     const { module, size } = states
     const expanded = module.expand(from, Math.min(states.reach(from, to), from + tuning.roundStates))
@@ -120,7 +120,7 @@ export class CompiledSearch implements Expander {
     return done
   }
 
-  /** Many rounds by all threads. */
+  /** Runs many rounds on all workers, and returns the number of states completed. */
   #together(helpers: Helpers, states: LoopStates, from: number, to: number, sizeMax: number): number {
     const run = helpers.explore({ from, to, sizeMax, spare: candidatesMax }, (report) => {
       this.#accept(states, report)
@@ -131,7 +131,7 @@ export class CompiledSearch implements Expander {
     return run.reached - from
   }
 
-  /** Tells the engine of rounds that are done. */
+  /** Transfers the counts and parents of completed rounds to the JavaScript side. */
   #accept(states: LoopStates, { expanded, first, parentsAt }: RoundsReport): void {
     const { memory, size } = states
     this.#count(states)
@@ -141,30 +141,30 @@ export class CompiledSearch implements Expander {
     this.#check.space.machine.successors.expansions += expanded
   }
 
-  /** Passes over a state that the engine in JavaScript has expanded, with so many new successors. */
+  /** Advances past a state that the JavaScript expander has handled, which added `found` new states. */
   skip(state: number, found: number): void {
     const { table } = this.#check.space
     if (isCompiledSet(table) && isExternal(table)) table.makeRoom()
-    // Nothing tidies sleep sets while the loop is of no use.
+    // Sleep sets are not compacted while the cache is disabled, so drop them.
     if (this.#knowledge?.isUseless) this.#sleep = null
     if (this.#sleep === null || this.#states !== table || !isCompiledSet(table)) return
     this.#sleepOf(table).allow()
     table.module.skip(state, found)
   }
 
-  /** To be called before the counts of the engine are looked at, so that nothing is missing there. */
+  /** Transfers the per-action counts to the engine. Call before reading them there. */
   addCounts(): void {
     this.#knowledge?.addCounts()
   }
 
   end(): void {
     this.#helpers?.end()
-    // The states outlive them, and must not wait for them to make an index.
+    // The visited set outlives the workers, and must not wait for them when it rebuilds its index.
     this.#helpers = null
     this.addCounts()
   }
 
-  /** The states, if the loop can go on with them. */
+  /** Rebuilds the transition cache if it is full or stale. Returns the visited set, or `null` if WebAssembly cannot continue. */
   #ready(): LoopStates | null {
     const { table } = this.#check.space
     if (this.#knowledge?.isUseless || !isCompiledSet(table)) return null
@@ -176,14 +176,14 @@ export class CompiledSearch implements Expander {
       this.#states = table
       this.#placeRound(table)
       this.#knowledge = new Knowledge(table, this.#check)
-      // Sleep sets are written in another way.
+      // The encoding of sleep sets has changed.
       if (this.#knowledge.hasSets !== this.#hasSets) this.#sleep = null
       this.#hasSets = this.#knowledge.hasSets
     }
     return table
   }
 
-  /** The other threads, where the search is large enough for them, and they are of use at this state. */
+  /** Returns the worker pool, grown to suit the number of states, or `null` if this state should be expanded by one thread. */
   #helpersAt(state: number, states: LoopStates): Helpers | null {
     const workers = Math.min(this.#check.workers, 1 + Math.floor(states.size / tuning.helpersFrom))
     if (workers === 1 || this.#pace.isPausedAt(state) || !isInMemory(states)) return null
@@ -200,7 +200,7 @@ export class CompiledSearch implements Expander {
     this.#knowledge = null
   }
 
-  /** Where the memory has grown, the states that are known by now have lost their sleep sets. */
+  /** Returns the sleep sets, creating them if necessary. After the memory has grown, existing states have lost theirs. */
   #sleepOf(states: LoopStates): SleepSets {
     if (this.#sleep?.isFor(states)) return this.#sleep
     const { queue } = this.#check
@@ -222,7 +222,7 @@ export class CompiledSearch implements Expander {
   #placeRound({ module, memory }: LoopStates): void {
     const first = { scratch: 64, heads: module.HEAD.value * tuning.roundStates, candidates: module.CANDIDATE.value * candidatesMax }
     const parents = 4 * candidatesMax
-    // Steps and lists share what is left.
+    // Steps and lists share the remaining bytes equally.
     const half = (roundBytes - first.scratch - first.heads - first.candidates - parents) / 2
     const parts = { ...first, steps: half, lists: half, parents }
     let at = memory.places.round

@@ -1,4 +1,4 @@
-/** The states of a search in the memory of its compiled loop: packed words by number, and an index of numbers by hash. */
+/** Visited sets in WebAssembly memory: their base class, and the in-memory set, an array of packed states with a hash index of IDs. */
 import { clamp } from '../../core/collections.ts'
 import type { StateLayout } from '../store/layout.ts'
 import { StateTable } from '../store/tree-compressed-set.ts'
@@ -7,35 +7,35 @@ import { type CompiledMemory, candidatesMax, capacity, type IndexedPlaces, loadM
 import { type EngineQuestions, type Exports, type IndexWork, instantiate, moduleFor, webAssembly } from './module.ts'
 
 const smallestIndex = 2 ** 12
-/** How full the index may get while threads finish their rounds. */
+/** The maximum load factor while workers finish their rounds. */
 const fullest = 0.95
-/** What index and sleep sets may take together, for each word of each state. With its parent, a state of two words stays below 24 bytes. */
+/** The memory budget for the index and sleep sets, per word of each state. It keeps a two-word state with its parent below 24 bytes. */
 const bytesPerWord = 5.9
-/** Less this: the index grows a round early, and parents take their room in pieces. */
+/** Subtracted from the budget, because the index grows one round early and parents are allocated in chunks. */
 const aheadBytes = 2 ** 17
-/** The index grows by as much as that allows, within these factors. */
+/** The index grows as far as the budget allows, within these factors. */
 const growth = { least: 1.25, most: 2 }
-/** It leaves room for sleep sets to grow by this factor. */
+/** Resizing leaves room for sleep sets to grow by this factor. */
 const sleepToCome = 1.15
 
 export interface CompiledOptions {
   readonly questions: EngineQuestions
   readonly reserve: (bytes: number) => void
-  /** Is told when what is known of the model is no longer to be used: the memory grows, or states are packed in another way. */
+  /** Called before the transition cache becomes invalid, because the memory grows or states are repacked. */
   readonly forget: () => void
-  /** The threads that make a larger index together, if there are any for this. */
+  /** Returns the workers that can rebuild this set's index in parallel, if any. */
   readonly helpers: (states: CompiledStates) => IndexWork | null
-  /** How many rounds several threads can have at hand; 0 for one thread. */
+  /** The number of round buffers for all workers together; 0 for a single thread. */
   readonly places: number
 }
 
-/** The states of a search that the compiled loop takes part in. */
+/** A visited set whose states the WebAssembly loop can expand. */
 export abstract class LoopStates<P extends Places = Places, E extends Exports = Exports> implements VisitedSet {
   layout: StateLayout
   readonly memory: CompiledMemory<P>
   readonly module: E
   readonly isCompiled = true
-  /** The most that sleep sets have taken so far. */
+  /** The peak memory of sleep sets. */
   sleepBytes = 0
 
   constructor(layout: StateLayout, memory: CompiledMemory<P>, module: E) {
@@ -47,18 +47,18 @@ export abstract class LoopStates<P extends Places = Places, E extends Exports = 
   abstract readonly isIndexed: boolean
   abstract readonly isExternal: boolean
   abstract readonly bytes: number
-  /** What sleep sets may take by now. */
+  /** The current memory budget for sleep sets. */
   abstract readonly sleepBytesMax: number
-  /** The address of one of the states. */
+  /** The address of an arbitrary state. */
   abstract readonly anyState: number
   abstract get(id: number, words: Int32Array): void
   abstract copy(from: number, to: Int32Array): void
   abstract widen(): VisitedSet
-  /** Makes room for more states. Returns whether there is any. */
+  /** Ensures capacity for `count` more states. Returns false if that is impossible. */
   abstract makeRoom(count: number): boolean
-  /** Moves to a larger memory. Returns whether there is one. */
+  /** Grows the WebAssembly memory. Returns false if that is impossible. */
   abstract grow(): boolean
-  /** The same states without the loop. */
+  /** Returns a JavaScript set with the same states and IDs. */
   abstract plain(): VisitedSet
 
   get size(): number {
@@ -77,12 +77,12 @@ export abstract class LoopStates<P extends Places = Places, E extends Exports = 
     return this.module.numberOf(this.#scratch(words))
   }
 
-  /** Has some states at hand to be expanded. Returns the first after these. */
+  /** Makes states from `from` on available for expansion. Returns the end of the available range, at most `to`. */
   reach(_from: number, to: number): number {
     return to
   }
 
-  /** In a search by symmetry, checks that the model has it in the states that a round has just expanded, and in those that the boundary has cut off. */
+  /** With symmetry reduction, checks the model's symmetry in the states that the last round expanded or pruned. */
   checkSymmetry(_from: number, _count: number): void {}
 
   #scratch(words: Int32Array): number {
@@ -100,10 +100,10 @@ export class CompiledStates extends LoopStates<IndexedPlaces> implements Indexed
   readonly isIndexed = true
   readonly isExternal = false
   readonly #options: CompiledOptions
-  /** For how many states there is room until the index has to grow. */
+  /** The number of states at which the index must grow. */
   room = 0
   #entries = 0
-  /** The address of state 0. It leaves room for the largest index of the first memory, since what nobody has touched costs nothing. */
+  /** The address of state 0. It lies behind the largest index of the initial memory, since untouched pages cost nothing. */
   #first: number
 
   private constructor(layout: StateLayout, memory: CompiledMemory<IndexedPlaces>, module: Exports, options: CompiledOptions) {
@@ -115,7 +115,10 @@ export class CompiledStates extends LoopStates<IndexedPlaces> implements Indexed
     module.scratch.value = memory.places.round
   }
 
-  /** The same states under the same numbers; `null` where they cannot be kept like this. */
+  /**
+   * Copies a set into WebAssembly memory, keeping its IDs. Returns `null` if WebAssembly is unavailable, or the states are too wide or too
+   * many.
+   */
   static of(states: VisitedSet, layout: StateLayout, options: CompiledOptions): CompiledStates | null {
     const { words } = layout
     const module = moduleFor(words, options.places > 0 ? 'shared' : 'alone')
@@ -137,7 +140,7 @@ export class CompiledStates extends LoopStates<IndexedPlaces> implements Indexed
     return 4 * (this.#entries + this.layout.words * this.size) + this.sleepBytes
   }
 
-  /** What the index leaves, also if it had to grow now. */
+  /** The part of the budget that the index leaves, even after its smallest growth step. */
   get sleepBytesMax(): number {
     return this.#allowance - 4 * Math.max(this.#entries, Math.ceil((growth.least * this.size) / loadMax))
   }
@@ -146,7 +149,7 @@ export class CompiledStates extends LoopStates<IndexedPlaces> implements Indexed
     return Math.floor(bytesPerWord * this.layout.words * this.size) - aheadBytes
   }
 
-  /** How many states it can have, if it must. */
+  /** The hard capacity without a resize. */
   get roomMax(): number {
     return Math.min(Math.floor(fullest * this.#entries), capacity(this.memory.places))
   }
@@ -156,10 +159,10 @@ export class CompiledStates extends LoopStates<IndexedPlaces> implements Indexed
   }
 
   override put(words: Int32Array): number {
-    // A known state needs no room: traces are still made after the memory has run out.
+    // Do not grow for a visited state: traces must still be built after memory has run out.
     const known = this.size < this.room ? -1 : this.find(words)
     if (known >= 0) return known
-    // The limit on memory ends the search where this fails.
+    // Reserving an infinite amount throws, which ends the search at the memory limit.
     if (!this.makeRoom(1)) this.#options.reserve(Number.POSITIVE_INFINITY)
     return super.put(words)
   }
@@ -218,7 +221,7 @@ export class CompiledStates extends LoopStates<IndexedPlaces> implements Indexed
     return this.memory.grow()
   }
 
-  /** Once the memory has grown, the states move on as far as the index needs, so that all memory that was ever touched is in use. */
+  /** Rebuilds the index. If it has outgrown its area, the states move up only as far as necessary, so that no touched page is wasted. */
   #reindex(): void {
     const { module, memory } = this
     const first = Math.max(this.#first, memory.places.index + 4 * this.#entries)

@@ -1,6 +1,6 @@
 /**
- * The states of a search that are kept elsewhere, such as on a disk. In memory are those that are expanded next, those that were found last, and for each of
- * all states what tells that it is known (`kept-keys.ts`). In a search by symmetry, that is the form of its orbit.
+ * The WebAssembly visited set for states in an external log. Memory holds a window of the frontier, the most recently discovered states,
+ * and a membership key for every state. With symmetry, the key is the canonical form. The set does not map keys to IDs; see `seek`.
  */
 
 import type { KeptOrbits } from '../reduction/symmetry/reduction.ts'
@@ -19,14 +19,14 @@ import { tuning } from './tuning.ts'
 
 export interface KeptOptions {
   readonly store: StateStore
-  /** Only then is it worth the time to know wide states by an index. */
+  /** Only on disk is the slower fingerprint index worth using for wide states. */
   readonly isOnDisk: boolean
   readonly orbits: KeptOrbits | null
   readonly questions: EngineQuestions
   readonly reserve: (bytes: number) => void
 }
 
-/** The states at hand to be expanded. */
+/** The range of IDs that is loaded for expansion, and the address of its first state. */
 interface Reach {
   readonly from: number
   readonly to: number
@@ -42,7 +42,7 @@ export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
   readonly #options: KeptOptions
   readonly #keys: KeptKeys
   #reach = nothing
-  /** The first of those that were found last. */
+  /** The first ID that is not in the log yet. */
   #first = 0
   #sought = -1
   #soughtWords: Int32Array = new Int32Array(0)
@@ -60,12 +60,15 @@ export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
     keys.begin(this)
   }
 
-  /** `null` where states like these are too wide for the loop, or have too many images. */
+  /**
+   * Creates a set of the states in the log, reusing the memory of `recycled`. Returns `null` if WebAssembly is unavailable, the states are
+   * too wide, or the permutation tables too large.
+   */
   static of(like: StateLayout, options: KeptOptions, before: KeySet | null): KeptStates | null {
     const { store, isOnDisk, orbits, reserve } = options
     const tight = like.tight()
     const isIndexed = isOnDisk && (before instanceof KeptIndex || !Buckets.areSmall(tight, store.size))
-    // Spare bits cost nothing in an index, but much in tables of images.
+    // Spare bits cost nothing in a fingerprint index, but they enlarge the permutation tables.
     const layout = isIndexed && orbits === null ? like.wider() : tight
     const code = moduleFor(layout.words, 'kept')
     const tables = orbits === null ? undefined : ImageTables.of(orbits.images, layout)
@@ -115,7 +118,7 @@ export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
     return id >= 0 && this.#isSought(words) ? this.#sought : id
   }
 
-  /** Of the states that are known, this one has its number from now on where it is looked up; the others have any. */
+  /** Makes `find` and `put` return the true ID of this state. For other visited states, the returned number only indicates membership. */
   seek(id: number): void {
     this.#sought = id
     this.#soughtWords = new Int32Array(this.layout.words)
@@ -154,7 +157,7 @@ export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
     return table
   }
 
-  /** To be called where the parents of all states are known. */
+  /** Evicts the recent states once they fill a window. Every state must have its parent by then. */
   makeRoom(): boolean {
     if (this.size - this.#first >= tuning.windowStates) {
       this.#options.store.flush()
@@ -203,19 +206,19 @@ export class KeptStates extends LoopStates<KeptPlaces, KeptExports> {
     return (this.#reach.address >>> 2) + (id - this.#reach.from) * this.layout.words
   }
 
-  /** Where the first of all states would be. */
+  /** Returns the address that state 0 would have, so that WebAssembly can index the window by ID. */
   #baseOf({ from, address }: Pick<Reach, 'from' | 'address'>): number {
     return (address - 4 * this.layout.words * from) | 0
   }
 
-  /** Begins anew with the states that are found from now on. */
+  /** Empties the buffer of recent states and the frontier window. */
   #place(): void {
     this.#first = this.size
     this.module.found.value = this.#baseOf({ from: this.#first, address: this.memory.places.found })
     this.#reach = nothing
   }
 
-  /** Reads at most so many states to where those are that are expanded next. Returns how many. */
+  /** Loads up to `count` states into the frontier window, and returns their number. */
   #read(from: number, count: number): number {
     const at = this.memory.places.states >>> 2
     const window = this.memory.words.subarray(at, at + Math.min(tuning.windowStates, count) * this.layout.words)

@@ -1,6 +1,6 @@
 /**
- * What knows the keys of states that are kept elsewhere (`assembly/keys.ts`). Buckets have the keys themselves, and are the faster of the two. An index
- * takes no more memory for wide keys than for narrow ones, but reads from the store.
+ * The two membership structures behind an external WebAssembly set (see `assembly/keys.ts`). The compact hash set stores the keys
+ * themselves and is faster. The fingerprint index takes constant memory per key, however wide, but confirms matches by reading the log.
  */
 import { invariant } from '../../core/invariant.ts'
 import type { StateStore } from '../store/disk-set.ts'
@@ -10,7 +10,7 @@ import { Buckets } from './compact-hash-set.ts'
 import { type CompiledMemory, candidatesMax, type KeptPlaces, roundBytes } from './memory.ts'
 import { type FunctionTable, functionTable, type KeptExports, type KeyQuestions } from './module.ts'
 
-/** The loop whose keys these are. */
+/** The WebAssembly instance that uses the keys. */
 export interface KeyedLoop {
   readonly memory: CompiledMemory<KeptPlaces>
   readonly module: KeptExports
@@ -23,19 +23,19 @@ export interface KeysOptions {
   readonly reserve: (bytes: number) => void
 }
 
-/** Has nearly all the memory, which is used again where states are packed anew. */
+/** Holds nearly all of the set's memory, which is reused when states are repacked. */
 export type KeySet = Buckets | KeptIndex
 
 export interface KeptKeys {
   readonly set: KeySet
-  /** What the loop is to be instantiated with. */
+  /** The imports for instantiating the module. */
   readonly table: FunctionTable
   readonly questions: KeyQuestions
-  /** Makes all states of the store known. Where there is no memory for that, those that knew them before still do. */
+  /** Inserts the keys of all logged states. If memory runs out, the recycled structure remains usable. */
   begin(loop: KeyedLoop): void
-  /** For as many more states as there can be until the next call. */
+  /** Ensures capacity for all states that can be added before the next call. */
   makeRoom(loop: KeyedLoop): void
-  /** To be called when the store has all states. */
+  /** Call after all states have been written to the log. */
   flushed(): void
 }
 
@@ -106,7 +106,7 @@ export class KeysByIndex implements KeptKeys {
   begin(loop: KeyedLoop): void {
     const { memory, module } = loop
     const { layout, store, isBySymmetry, reserve } = this.#options
-    /** Returns how many, and how many states their orbits have. */
+    /** Reads and canonicalizes states in place. Returns their number and their total orbit size. */
     const readForms = (from: number, count: number): readonly [number, number] => {
       const some = readInto(loop, this.#options, from, count)
       return [some, module.formAll(memory.places.read, some)]
@@ -129,7 +129,7 @@ export class KeysByIndex implements KeptKeys {
     }
   }
 
-  /** The index can grow by itself, but running out of memory in the middle of a round would leave states without parents. */
+  /** Grow in advance, because running out of memory in the middle of a round would leave states without parents. */
   makeRoom(): void {
     this.set.makeRoom(this.set.size + candidatesMax)
   }
@@ -139,7 +139,7 @@ export class KeysByIndex implements KeptKeys {
   }
 }
 
-/** Reads at most so many states into the memory of the loop. Returns how many. */
+/** Reads up to `count` states into the module's read buffer, and returns their number. */
 function readInto({ memory }: KeyedLoop, { store, layout }: KeysOptions, from: number, count: number): number {
   const at = memory.places.read >>> 2
   const most = Math.floor(roundBytes / 4 / layout.words)

@@ -1,4 +1,4 @@
-/** `counterpoint check`: explores a model and reports. */
+/** `counterpoint check`: checks one model, a sweep or tables, and prints the report. */
 import { type Command as Commander, Option } from 'commander'
 import { checkedProgram } from '../../checker/check.ts'
 import type { Strategy } from '../../checker/index.ts'
@@ -119,7 +119,7 @@ export const defineCheck: Command = (command, io, end) => {
     })
 }
 
-/** The options that say what is searched for, and how. */
+/** The flags that are copied unchanged into a `CheckRequest`. */
 const requestFlags = [
   'witness',
   'strategy',
@@ -150,7 +150,10 @@ Examples:
 
 Exit status: 0 holds, 1 violated, 2 bad usage or input, 3 inconclusive, 130 interrupted.`
 
-/** Every cell of a table says itself what is checked, and is searched breadth first: nothing else decides both ways. */
+/**
+ * Rejects options that conflict with `--table`. Each cell defines its own check, and uses BFS, since walks cannot show that a property
+ * holds.
+ */
 function refuseBeside(table: string, command: Commander): void {
   const taken = ['table', 'json', 'markdown', 'out', 'maxStates', 'maxDepth', 'time', 'memory', 'purityCheck', 'workers', 'queue']
   const refused = command.options.find((option) => {
@@ -165,7 +168,7 @@ function refuseBeside(table: string, command: Commander): void {
     )
 }
 
-/** Options that would do nothing for this check. */
+/** Rejects flags that cannot apply to a single check. The API only warns about such `workers`. */
 function refuseIdle({ workers = 1, failFast, strategy, symmetry }: Flags): void {
   if (failFast !== undefined)
     throw new UserError('bad-option', '--fail-fast requires several checks; add --sweep or --seeds, or remove --fail-fast')
@@ -176,7 +179,7 @@ function refuseIdle({ workers = 1, failFast, strategy, symmetry }: Flags): void 
     )
 }
 
-/** Validates an option's value, and keeps it as it was given. */
+/** Returns an option parser that validates the text with `parse`, but keeps it unparsed. */
 export function checked(parse: (text: string) => number): (text: string) => string {
   return (text) => {
     parse(text)
@@ -198,7 +201,7 @@ async function sweep(request: CheckRequest, flags: Flags, io: Io): Promise<numbe
   return checkAll(requests, { json, failFast, warnings, runnerFor: await runners(flags, io) }, io)
 }
 
-/** Where checks run that do not wait for each other. */
+/** Returns a factory for the job runner: local threads, or a queue. */
 async function runners({ queue, workers }: Flags, io: Io): Promise<(loaded: LoadedModel) => Promise<Runner>> {
   if (queue !== undefined && workers !== undefined)
     throw new UserError('bad-option', '--workers cannot be combined with --queue; give it to counterpoint worker')
@@ -210,7 +213,7 @@ async function runners({ queue, workers }: Flags, io: Io): Promise<(loaded: Load
   return (loaded) => queued(loaded, queue, io)
 }
 
-/** Where the searches of tables run. By default, small tables are done before threads are started. */
+/** Returns a factory for the job runner of tables. By default, threads start after a delay, so that small tables finish without them. */
 async function spreading(request: CheckRequest, flags: Flags, io: Io): Promise<(loaded: LoadedModel) => Promise<Spreading | undefined>> {
   const isAsked = flags.workers !== undefined || flags.queue !== undefined
   const workers = isAsked ? flags.workers : spareThreads(request.memoryBytes)
@@ -250,7 +253,7 @@ async function runCheck(request: CheckRequest, { json = false, html, disk, resum
   if (!json) io.stdout.write(`${headerText(instance, strategyText(request), printing)}\n`)
   if (!json && checkpoint) io.stdout.write(`${checkpoint.about}\n`)
 
-  // Before the search, as whoever installs the package anew in the meantime must not lose the result.
+  // Import these before the search, so that reinstalling the package during a long run cannot lose the result.
   const saving = request.out === undefined ? null : await import('./trace-file.ts')
   const pages = html === undefined ? null : await import('../../reports/html/index.ts')
   const threads = workersFor(request, checkpoint !== undefined)
@@ -271,14 +274,14 @@ async function runCheck(request: CheckRequest, { json = false, html, disk, resum
     saveText(pages.reportHtml(pages.checkReport(result, instance, reproduceCommand(request), next)), html, io, '--html')
     if (!json && html !== '-') io.stdout.write(`open ${quoted(html)} in a browser\n`)
   }
-  // A full disk must not cost the result of a long search.
+  // Throw only after printing, so that a full disk does not lose the result of a long search.
   if (failure !== undefined) throw failure
   return result.limit === 'interrupted' ? exitStatus.interrupted : exitStatus[result.verdict]
 }
 
 function workersFor({ strategy = 'bfs', workers, memoryBytes }: CheckRequest, isOnDisk: boolean): number {
   if (strategy !== 'bfs') return workers ?? spareThreads(memoryBytes)
-  // The checker knows the cores of the machine, but not the limit of a container.
+  // The checker limits workers to the machine's cores, but does not see a container's CPU limit.
   return Math.min(workers ?? (isOnDisk ? 1 : freeCores()), usableCores())
 }
 

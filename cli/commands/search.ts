@@ -1,4 +1,4 @@
-/** Runs a check in slices, between which progress is drawn and an interrupt can be heard. */
+/** Runs a check incrementally, so that the command line can draw progress and react to Ctrl-C. */
 import { checkedProgram, exploreWithDefaults } from '../../checker/check.ts'
 import type { CheckResult, Model } from '../../checker/index.ts'
 import { checkOptionNames } from '../../checker/language/options.ts'
@@ -14,7 +14,7 @@ import type { CheckRequest } from '../output/reproduce.ts'
 
 export interface Searched {
   readonly result: CheckResult
-  /** Whether what was found is minimized to the end; `null` where that was not asked for. */
+  /** Whether minimization ran to completion; `null` if it did not run. */
   readonly minimal: boolean | null
 }
 
@@ -23,12 +23,12 @@ interface SearchRequest extends CheckRequest {
   readonly threads?: number
 }
 
-/** How long counterexamples are minimized at most; of tens of thousands of steps, each one would be tried with all others. */
+/** The time limit for minimization, which is quadratic in the length of a trace. */
 const minimizingMs = 10_000
 
 /**
- * Searches, and minimizes what was found.
- * @param signal ends it, in place of Ctrl-C
+ * Runs a check and, if requested or by the strategy's default, minimizes its traces.
+ * @param signal cancels the search instead of Ctrl-C
  */
 export async function search(model: Model, given: SearchRequest, json: boolean, io: Io, signal?: AbortSignal): Promise<Searched> {
   const { threads: workers = 1, ...asked } = given

@@ -1,4 +1,7 @@
-/** The nearest state that is looked for, by a breadth-first search of the engine. What it finds, the simulation walks to afterwards. */
+/**
+ * Finds a shortest path from a state to a goal, for the explorer to replay in the interpreter. It does not use the checker's BFS driver,
+ * because it checks no properties and evaluates its goal on batches of states.
+ */
 import { Machine } from '../../checker/engine/machine.ts'
 import { Space } from '../../checker/engine/space.ts'
 import type { Json, Limit, Program, State, TraceStep } from '../../checker/index.ts'
@@ -10,24 +13,24 @@ import { invariant } from '../../core/invariant.ts'
 
 export interface NearestOptions {
   readonly from: State
-  /** The first of some states that is looked for, or -1. */
+  /** Returns the index of the first goal state in a batch, or -1. */
   readonly accepts: (states: readonly State[]) => number
   readonly limits: SearchLimits
 }
 
 export interface Nearest {
-  /** The steps to it; null: it was not found. */
+  /** The path to the goal; `null` if none was found. */
   readonly steps: readonly TraceStep[] | null
-  /** How many states were looked at. */
+  /** The number of states tested. */
   readonly states: number
-  /** What ended the search before it was found; null: there are no more states. */
+  /** The limit that ended the search; `null` if it found the goal or ran out of states. */
   readonly limit: Limit | null
 }
 
-/** States that are judged at once. */
+/** The goal is tested once this many new states have accumulated. */
 const batch = 64
 
-/** In slices: yields a few times a second. */
+/** Runs the search, yielding periodically so that the caller stays responsive. */
 export function* nearest(program: Program, { from, accepts, limits }: NearestOptions): Generator<void, Nearest, void> {
   const machine = new Machine({ ...program, properties: new Map(), done: null }, { checkPurity: false, memoize: true })
   const space = new Space(machine, limits.reserve)

@@ -1,6 +1,10 @@
 /**
- * An orbit: the states that become each other when processes are exchanged. Its form is one of them, the same whichever it is made from: processes are
- * put in the order of their keys, and of the states that are left, it is the least as a list of value numbers.
+ * Computes the canonical form of a state under process symmetry, and the size of its orbit (the states reachable by permuting processes).
+ *
+ * Each process has a key that permutations preserve. The canonical form is the lexicographically least vector of value IDs among the
+ * permutations that sort the processes by key. A backtracking search fills one position at a time and branches only on tied keys. Tied
+ * processes whose transposition leaves the state unchanged share one branch. The orbit size is the number of all permutations divided by
+ * the number that yield the canonical form.
  */
 
 import type { SlotValues } from '../../engine/slot-values.ts'
@@ -9,22 +13,22 @@ import type { StateLayout } from '../../store/layout.ts'
 import { Keys } from './keys.ts'
 import { type Exchange, type Exchanges, requireFew } from './transpositions.ts'
 
-/** A number that has not been given yet: that at a place of a list of processes. */
+/** One level of the backtracking search: position `at` in a list of interchangeable processes, with its scratch buffers. */
 interface Place {
   readonly ids: readonly number[]
   readonly at: number
-  /** Of any process in the list with any behind it. */
+  /** `[i][j]` swaps the processes at positions i and j for i < j, and is `null` otherwise. */
   readonly exchanges: readonly (readonly (Exchange | null)[])[]
-  /** The state in which the number has been given. */
+  /** The state after a process has been swapped into this position. */
   readonly state: Int32Array
-  /** Of the processes in the list. */
+  /** The key of the process at each position. */
   readonly keys: Int32Array
-  /** How many processes that have not got a number are like this one, itself included; 0 where another one counts for it. */
+  /** Per candidate, the number of equivalent candidates that it represents, itself included. 0 if it need not be tried. */
   readonly alike: Int32Array
 }
 
 export class Orbits implements Forms {
-  /** How many states the orbit has whose form was made last. */
+  /** The orbit size of the state that was canonicalized last. */
   size = 0
   readonly layout: StateLayout
   readonly #exchanges: Exchanges
@@ -32,7 +36,7 @@ export class Orbits implements Forms {
   readonly #places: readonly Place[]
   readonly #permutations: number
   readonly #least: Int32Array
-  /** How many permutations lead to the least state. */
+  /** The number of permutations that yield the least state so far. */
   #same = 0
   #tried = 0
 
@@ -56,7 +60,6 @@ export class Orbits implements Forms {
     this.#least = new Int32Array(slots)
   }
 
-  /** The form of a state's orbit, valid until the next call. */
   formOf(state: Int32Array): Int32Array {
     this.#same = 0
     this.#tried = 0
@@ -66,8 +69,8 @@ export class Orbits implements Forms {
   }
 
   /**
-   * Tries every process that can come next.
-   * @param ways how many permutations lead here
+   * Tries each process with the least key at position `from`, and recurses.
+   * @param ways the number of permutations that this branch represents
    */
   #settle(state: Int32Array, from: number, ways: number): void {
     const place = this.#places[from]
@@ -83,7 +86,7 @@ export class Orbits implements Forms {
     for (let i = at; i < ids.length; i++) {
       alike[i] = 0
       if (keys[i] !== least) continue
-      // Processes that can be exchanged without changing anything lead to the same states.
+      // If swapping two processes leaves the state unchanged, both branches yield the same states.
       let first = at
       while (first < i && !((alike[first] as number) > 0 && this.#areAlike(place, first, i, state))) first++
       alike[first] = (alike[first] as number) + 1

@@ -1,4 +1,4 @@
-/** What a search needs to explore one state for all that are alike by symmetry. */
+/** Symmetry reduction: supplies visited sets that store one state per orbit, and verifies during the search that the model is symmetric. */
 
 import { badModel } from '../../../core/errors.ts'
 import type { Space } from '../../engine/space.ts'
@@ -17,10 +17,10 @@ import { Exchanges } from './transpositions.ts'
 export class Reduction {
   readonly #space: Space
   readonly #exchanges: Exchanges
-  /** `null` where the model is known to be symmetric. */
+  /** `null` if the model is symmetric by construction. */
   readonly #check: SymmetryCheck | null
   readonly #reserve: (bytes: number) => void
-  /** What the compiled loop needs; `null` where there are too many permutations for it. */
+  /** Symmetry support for WebAssembly; `null` if there are too many permutations to tabulate. */
   readonly orbits: KeptOrbits | null
 
   constructor(space: Space, declaration: NonNullable<Program['symmetry']>, reserve: (bytes: number) => void) {
@@ -34,7 +34,7 @@ export class Reduction {
     this.orbits = images && { images, check: this.#check, table: (...args) => this.table(...args) }
   }
 
-  /** What is remembered of the states that explored ones become. */
+  /** Memory used by the run-time symmetry check. */
   get bytes(): number {
     return this.#check?.bytes ?? 0
   }
@@ -43,13 +43,13 @@ export class Reduction {
     return this.#exchanges.symmetry.findUnusedAnnotations?.() ?? []
   }
 
-  /** How many states the explored ones stand for. */
+  /** The total size of the explored orbits. */
   get represented(): number {
     const { represented, size } = this.#space.table
     return represented ?? size
   }
 
-  /** @throws UserError `bad-model` where the model does not start alike for all processes */
+  /** @throws UserError `bad-model` if the set of initial states is not closed under permutations */
   requireInitial(initial: Iterable<readonly number[]>): void {
     const all = new Set([...initial].map((state) => state.join()))
     for (const state of initial) {
@@ -65,19 +65,19 @@ export class Reduction {
     }
   }
 
-  /** @throws UserError `bad-model` where the model is not symmetric in a state */
+  /** @throws UserError `bad-model` if the model is not symmetric in this state */
   check(state: Int32Array): void {
     this.#check?.check(state)
   }
 
-  /** The same for the states that the boundary has cut off from the one that was just expanded. */
+  /** Checks symmetry for the successors that the boundary pruned in the last expansion. */
   checkCut(): void {
     for (const state of this.#space.beyond ?? []) this.#check?.checkCut(state)
   }
 
   /**
-   * A table of orbits without the compiled loop: an empty one, or one of the states that a store has.
-   * @param before whose memory is used again
+   * Creates a JavaScript visited set of orbits. It starts with the states of `store`, or empty and in memory if there is no store.
+   * @param recycled an index whose memory is reused
    */
   table(layout: StateLayout, store: StateStore | null = null, before: KeptIndex | null = null): FormTable {
     const forms = new Orbits(this.#exchanges, this.#space.machine.values, layout.wider())
@@ -87,11 +87,11 @@ export class Reduction {
   }
 }
 
-/** Where one state is kept for all that are alike by symmetry. */
+/** The parts of a symmetry reduction that an external WebAssembly set needs. */
 export interface KeptOrbits {
   readonly images: Images
-  /** `null` where the model is known to be symmetric. */
+  /** `null` if the model is symmetric by construction. */
   readonly check: SymmetryCheck | null
-  /** A table that does the same without the loop, see `Reduction`. */
+  /** Creates the equivalent JavaScript set, as a fallback. */
   table(layout: StateLayout, store: StateStore | null, before: KeptIndex | null): VisitedSet
 }
