@@ -35,7 +35,6 @@ export type ReductionPlan =
   | { readonly kind: 'view'; readonly view: Likeness }
   | {
       readonly kind: 'symmetry'
-      readonly declaration: NonNullable<Program['symmetry']>
       /** True if the model requested it and the user did not. If the search then fails, it restarts without symmetry. */
       readonly isOptional: boolean
     }
@@ -150,7 +149,7 @@ function planReduction(
   }
   const conflict = findSymmetryConflict(program, strategy)
   if (conflict !== null) return reject(conflict)
-  return { reduction: { kind: 'symmetry', declaration: program.symmetry, isOptional }, symmetryDropped: false }
+  return { reduction: { kind: 'symmetry', isOptional }, symmetryDropped: false }
 }
 
 /** Returns an error message if symmetry reduction would be unsound or is not implemented for this search. */

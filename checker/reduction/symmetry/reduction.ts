@@ -1,8 +1,8 @@
 /** Symmetry reduction: supplies visited sets that store one state per orbit, and verifies during the search that the model is symmetric. */
 
 import { badModel } from '../../../core/errors.ts'
+import { invariant } from '../../../core/invariant.ts'
 import type { Space } from '../../engine/space.ts'
-import type { Program } from '../../language/program.ts'
 import { FormTable } from '../../store/canonical-set.ts'
 import { KeptFormTable } from '../../store/disk-canonical-set.ts'
 import type { StateStore } from '../../store/disk-set.ts'
@@ -23,8 +23,11 @@ export class Reduction {
   /** Symmetry support for WebAssembly; `null` if there are too many permutations to tabulate. */
   readonly orbits: KeptOrbits | null
 
-  constructor(space: Space, declaration: NonNullable<Program['symmetry']>, reserve: (bytes: number) => void) {
-    const exchanges = new Exchanges(declaration(), space.machine.values)
+  constructor(space: Space, reserve: (bytes: number) => void) {
+    // The machine's program, unlike the planned one, covers inferred network symmetry and the slots of set elements.
+    const { symmetry } = space.machine.program
+    invariant(symmetry !== null, 'symmetry reduction is planned only for models that declare a symmetry')
+    const exchanges = new Exchanges(symmetry(), space.machine.values)
     this.#space = space
     this.#exchanges = exchanges
     this.#reserve = reserve
