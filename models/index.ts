@@ -1,4 +1,4 @@
-/** The bundled models. `models` has them in listing order. */
+/** The bundled models. */
 import type { Model } from '../checker/index.ts'
 import { cacheAside } from './caches/cache-aside.ts'
 import { timeToLive } from './caches/time-to-live.ts'
@@ -82,6 +82,13 @@ export {
   twoPhaseCommit,
 }
 
+/**
+ * All bundled models, in listing order.
+ *
+ * @example
+ * check(raft, { bugs: ['vote-not-persisted'] }).verdict // 'violated'
+ * models.map(({ name }) => name) // ['raft', 'raft-clients', ...]
+ */
 export const models: readonly Model[] = [
   raft,
   raftClients,

@@ -6,16 +6,16 @@ import { MemoryReplica } from './memory-replica.ts'
 
 const majorities: QuorumOptions = { N: 3, R: 2, W: 2, quorum: 'strict', writeBack: 'none', stamps: 'clock' }
 
-it('is no register, though R + W > N: of two reads one after the other, the second one returns the older value', async () => {
+it('is not linearizable despite R + W > N: the second of two consecutive reads returns the older value', async () => {
   const record = await readTwice(majorities)
   expect(() => expect(record).toBeLinearizable(register)).toThrow(/not linearizable/)
 })
 
-it('is one where reads have W servers store what they return before they return it', async () => {
+it('is linearizable when reads write their result back to W servers before returning', async () => {
   expect(await readTwice({ ...majorities, writeBack: 'before' })).toBeLinearizable(register)
 })
 
-it('misses what was acknowledged, if R + W <= N', async () => {
+it('misses an acknowledged write when R + W <= N', async () => {
   const servers = [new MemoryReplica(), new MemoryReplica(), new MemoryReplica()]
   const record = recorder()
   const options = { ...majorities, R: 1, W: 2 }
@@ -24,7 +24,7 @@ it('misses what was acknowledged, if R + W <= N', async () => {
   expect(() => expect(record).toBeLinearizable(register)).toThrow(/not linearizable/)
 })
 
-/** A write that has got to one of three servers, while two clients read one after the other, of two servers each. */
+/** Records two consecutive reads, of two servers each, during a write that has reached only one of three servers. */
 async function readTwice(options: QuorumOptions): Promise<Recorder> {
   const servers = [new MemoryReplica(), new MemoryReplica(), new MemoryReplica()]
   const record = recorder()
@@ -34,7 +34,10 @@ async function readTwice(options: QuorumOptions): Promise<Recorder> {
   return record
 }
 
-/** @param stores which servers store it besides the first one, at which it is made; with too few, it never ends */
+/**
+ * Writes 1 with server 0 as the coordinator. Never resolves if fewer than W servers store it.
+ * @param stores the servers that store the write in addition to server 0
+ */
 async function write(servers: readonly MemoryReplica[], options: QuorumOptions, stores: readonly number[]): Promise<void> {
   const request = new QuorumRequest(servers, options, 0, { f: 'write', value: 1, clock: 1 })
   await request.begin()
@@ -42,7 +45,10 @@ async function write(servers: readonly MemoryReplica[], options: QuorumOptions, 
   if (request.answer.is === 'waiting') await new Promise(() => {})
 }
 
-/** @param answers which servers answer; they are also those that store what the read returns, where that is asked for */
+/**
+ * Reads from the given servers.
+ * @param answers the servers that answer, and that store the result if write-back is on
+ */
 async function read(servers: readonly MemoryReplica[], options: QuorumOptions, answers: readonly number[]): Promise<number | null> {
   const request = new QuorumRequest(servers, options, answers[0] ?? 0, { f: 'read' })
   await request.begin()
