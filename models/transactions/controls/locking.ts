@@ -1,3 +1,4 @@
+/** Lock-based concurrency control. An isolation level is defined by how long each kind of lock is held (Berenson et al. 1995). */
 import type { TransactionBugs } from '../bugs.ts'
 import { committed, type Database, holders, installed, type Lock, locked, newest, rows, unlocked } from '../database.ts'
 import { begun, type DeadlockPolicy, unlessHeld } from './conflicts.ts'
