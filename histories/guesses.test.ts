@@ -259,6 +259,20 @@ describe('a field that may decide the verdict', () => {
     )
   })
 
+  it('names the caller if each process has one user, and may name the object otherwise', () => {
+    const history = (reader: number): string =>
+      [
+        { process: 0, type: 'invoke', f: 'write', value: 1, user: 'a' },
+        { process: 0, type: 'ok', f: 'write', value: 1, user: 'a' },
+        { process: reader, type: 'invoke', f: 'read', value: null, user: 'b' },
+        { process: reader, type: 'ok', f: 'read', value: 1, user: 'b' },
+      ]
+        .map((event) => JSON.stringify(event))
+        .join('\n')
+    expect(verdictOf(history(1), { initial: 0 })).toBe('holds')
+    expect(verdictOf(history(0), { initial: 0 })).toContain('user names')
+  })
+
   it('is ignored if it names the user beside a key, or is a nested text that resembles a time', () => {
     const by = (user: string, uptime: string): object => ({ key: 'k', user, meta: { uptime } })
     expect(verdictOf(events(['write', 1, {}, by('a', '9:00')], ['read', null, { value: 1 }, by('b', '1:00')]), { initial: 0 })).toBe(

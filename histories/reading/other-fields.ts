@@ -25,6 +25,8 @@ const keyName =
   /^(?:object|obj|register|reg|item|entity|resource|variable|var|path|bucket|table|collection|namespace|queue|topic|account|lock|counter|row|cell|slot|doc|document|key|tenant)(?: ?(?:id|name|key))?$/
 /** These often describe the caller or the placement of a key, so they may name the object only in events without a key. */
 const fallbackKeyName = /^(?:sku|product|user|customer|file|shard|partition)(?: ?(?:id|name|key))?$/
+/** These describe the caller, unless one process uses several values. */
+const callerName = /^(?:user|customer)\b/
 
 interface FieldRole {
   /** Shared by the fields of one clock, such as `start_ms` and `end_ms`; null if the field cannot be a timestamp. */
@@ -34,6 +36,7 @@ interface FieldRole {
   readonly edge: 'start' | 'end' | null
   readonly mayBeKey: boolean
   readonly mayBeFallbackKey: boolean
+  readonly mayBeCaller: boolean
 }
 
 const roleOf = memoizeByText((name): FieldRole => {
@@ -47,6 +50,7 @@ const roleOf = memoizeByText((name): FieldRole => {
     edge,
     mayBeKey: keyName.test(words.join(' ')),
     mayBeFallbackKey: fallbackKeyName.test(words.join(' ')),
+    mayBeCaller: callerName.test(words.join(' ')),
   }
 })
 
@@ -121,8 +125,9 @@ export class OtherFields {
 
   #inspectKey(event: RawEvent, name: string, value: Value): void {
     const id = `key ${name}`
-    const first = this.#firstKeys.get(name)
-    if (first === undefined) this.#firstKeys.set(name, value)
+    const scope = roleOf(name).mayBeCaller ? `${name} ${String(event.process)}` : name
+    const first = this.#firstKeys.get(scope)
+    if (first === undefined) this.#firstKeys.set(scope, value)
     else if (!equal(first, value))
       this.#notes.raise(id, () => ({
         place: `${this.#source.file}:${event.line}`,
