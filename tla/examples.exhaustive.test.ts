@@ -70,7 +70,10 @@ const untried: Readonly<Record<string, string>> = {
 const nameOf = ({ config }: Published): string => config.replace('.cfg', '')
 const isTried = (one: Published): boolean => !(nameOf(one) in untried) && (effort(1) >= 10 || !(nameOf(one) in long))
 
-describe.runIf(examples.length > 0)('published results of', () => {
+describe('published results of', () => {
+  // The examples are not part of the repository.
+  if (examples.length === 0) it.skip('the TLA+ examples (set TLA_EXAMPLES to a folder with them and their expected.json)')
+
   it.each(examples.filter(isTried).map((one) => [nameOf(one), one] as const))('%s', async (name, { module, config, ...published }) => {
     const run = async () => check(loadTla(join(folder, module), { config: join(folder, config) }))
     const missing = refused[name]
@@ -85,8 +88,4 @@ describe.runIf(examples.length > 0)('published results of', () => {
     expect(distinct).toBe(published.distinct)
     expect(depth).toBe((published.depth ?? 0) - (deeper.includes(name) ? 1 : 0))
   })
-})
-
-it.runIf(examples.length === 0)('are not compared: set TLA_EXAMPLES to a folder with the examples and their expected.json', () => {
-  expect(existsSync(list)).toBe(false)
 })
